@@ -152,8 +152,10 @@
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-livestore</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-blockbuilder</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-blockbuilder</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
-      <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier-engine</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier-engine</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier-diagnosis</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier-api</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-metricsgen</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-metricsgen</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-backend</artifactId><version>${project.version}</version></dependency>
@@ -455,9 +457,9 @@
                   <executiondata><file file="target/jacoco.exec"/></executiondata>
                   <structure name="tempo">
                     <classfiles>
-                      <fileset dir="." includes="tempo-*/target/classes/io/tempo/**/*.class tempo-core/*/target/classes/io/tempo/**/*.class" excludes="**/proto/** **/core/tempopb/** **/core/peerspb/** **/core/jobs/** **/core/outline/**"/>
+                      <fileset dir="." includes="tempo-*/target/classes/io/tempo/**/*.class tempo-*/*/target/classes/io/tempo/**/*.class" excludes="**/proto/** **/core/tempopb/** **/core/peerspb/** **/core/jobs/** **/core/outline/**"/>
                     </classfiles>
-                    <sourcefiles encoding="UTF-8"><dirset dir="." includes="tempo-*/src/main/java tempo-core/*/src/main/java"/></sourcefiles>
+                    <sourcefiles encoding="UTF-8"><dirset dir="." includes="tempo-*/src/main/java tempo-core/*/src/main/java tempo-querier/*/src/main/java"/></sourcefiles>
                   </structure>
                   <html destdir="target/coverage"/>
                   <xml destfile="target/coverage.xml"/>

@@ -21,7 +21,7 @@
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-distributor</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-livestore</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-blockbuilder</artifactId></dependency>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier-api</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-metricsgen</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-backend</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-ui</artifactId></dependency>

@@ -7,12 +7,16 @@
     <version>0.9.0</version>
   </parent>
   <artifactId>tempo-querier</artifactId>
+  <packaging>pom</packaging>
+  <description>The query-frontend and the querier</description>
+
+  <modules>
+    <module>engine</module>
+    <module>diagnosis</module>
+    <module>api</module>
+  </modules>
 
   <dependencies>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId></dependency>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-kafka</artifactId></dependency>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-peers</artifactId></dependency>
-    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-index</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-model</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-storage</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-traceql</artifactId><type>test-jar</type><scope>test</scope></dependency>
@@ -22,7 +26,16 @@
 
   <build>
     <plugins>
-      <plugin><groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId></plugin>
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>test-jar</id>
+            <!-- Other modules ask for these jars also where the container image is built, without sources of tests. -->
+            <configuration><skipIfEmpty>false</skipIfEmpty></configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 </project>

@@ -134,15 +134,18 @@ class ArchitectureTest {
      */
     @Test
     void querierHasLayers() {
-        mayUse("querier.diagnosis.count", "querier");
-        mayUse("querier.job", "querier", "querier.diagnosis.count");
+        mayUse("querier.facts", "querier", "querier.facts..");
+        mayUse("querier.job", "querier", "querier.facts..");
         mayUse("querier.index", "querier", "querier.job");
+        mayUse("querier.sources", "querier", "querier.job");
+        // The planner cannot run jobs, since it knows neither the frontend nor a querier.
+        mayUse("querier.plan", "querier", "querier.job", "querier.facts..", "querier.sources");
         mayUse("querier.frontend.index", "querier", "querier.job");
         mayUse("querier.frontend.split", "querier", "querier.job", "querier.frontend.index");
-        mayUse("querier.frontend", "querier", "querier.job", "querier.diagnosis.count", "querier.index", "querier.frontend.index", "querier.frontend.split");
-        mayUse("querier", "querier", "querier.job", "querier.index", "querier.diagnosis.count");
-        mayUse("querier.remote.v08", "querier", "querier.job", "querier.diagnosis.count");
-        mayUse("querier.remote", "querier", "querier", "querier.frontend", "querier.job", "querier.diagnosis.count", "querier.remote.v08");
+        mayUse("querier.frontend", "querier", "querier.job", "querier.facts..", "querier.index", "querier.sources", "querier.plan", "querier.frontend..");
+        mayUse("querier", "querier", "querier.job", "querier.index", "querier.facts..");
+        mayUse("querier.remote.v08", "querier", "querier.job", "querier.facts..");
+        mayUse("querier.remote", "querier", "querier", "querier.frontend..", "querier.sources", "querier.job", "querier.facts..", "querier.remote.v08");
         slices().matching("io.tempo.querier.(**)").should().beFreeOfCycles().check(MainClasses.ALL);
     }
 
@@ -184,7 +187,7 @@ class ArchitectureTest {
 
     /** Classes that protobuf generates do not count. */
     @Test
-    void noPackageHasSeventyFiles() {
+    void noPackageHasSeventyFilesNorOneOfTheQuerierForty() {
         Map<String, Long> files =
                 MainClasses.ALL.stream()
                         .filter(JavaClass::isTopLevelClass)
@@ -192,7 +195,7 @@ class ArchitectureTest {
                         .collect(groupingBy(JavaClass::getPackageName, counting()));
         assertThat(files)
                 .isNotEmpty()
-                .allSatisfy((name, count) -> assertThat(count).as(name).isLessThan(70));
+                .allSatisfy((name, count) -> assertThat(count).as(name).isLessThan(name.startsWith("io.tempo.querier") ? 40 : 70));
     }
 
     private static boolean isGenerated(JavaClass type) {

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
  * Asks for everything, some times a second, until it is closed: each must be answered, wholly and
  * without a trace in pieces or twice. Closing it fails if one was not.
  */
-final class Asker implements AutoCloseable {
+public final class Asker implements AutoCloseable {
 
     private static final long PAUSE_MILLIS = 100;
 
@@ -27,7 +27,7 @@ final class Asker implements AutoCloseable {
         thread = Thread.ofPlatform().name("asker").start(this::ask);
     }
 
-    static Asker start(TempoClient client, Load load) {
+    public static Asker start(TempoClient client, Load load) {
         return new Asker(client, load);
     }
 

@@ -22,7 +22,7 @@ import java.util.concurrent.Future;
  * Compacts the blocks of a running Tempo as another process on the same store would, and deletes
  * the inputs much sooner than usual, while a test runs queries.
  */
-final class BlockMerges implements AutoCloseable {
+public final class BlockMerges implements AutoCloseable {
 
     private static final TenantId TENANT = TenantId.SINGLE_TENANT;
     private static final int MAX_INPUTS = 5;
@@ -35,12 +35,12 @@ final class BlockMerges implements AutoCloseable {
     /**
      * @param objects Tempo's object store; closed with this
      */
-    BlockMerges(ObjectStore objects) {
+    public BlockMerges(ObjectStore objects) {
         store = new BlockStore(objects, 1 << 20, 1 << 20, new ColumnCache(1 << 20));
     }
 
     /** The queries of a test; fails if an answer is wrong. */
-    interface Questions {
+    public interface Questions {
         void ask() throws Exception;
     }
 
@@ -48,7 +48,7 @@ final class BlockMerges implements AutoCloseable {
      * Merges some blocks and deletes the inputs of earlier merges, and runs the queries meanwhile,
      * at least once. A query may overlap the end of one round, never of several.
      */
-    void whileAsking(Questions questions) throws Exception {
+    public void whileAsking(Questions questions) throws Exception {
         Future<?> round =
                 thread.submit(
                         () -> {
@@ -63,7 +63,7 @@ final class BlockMerges implements AutoCloseable {
     }
 
     /** How many blocks of received data have been merged until now. */
-    int merged() {
+    public int merged() {
         return merged;
     }
 

@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** A whole Tempo in a child process, so that it can be killed. */
-final class ChildTempo implements AutoCloseable {
+public final class ChildTempo implements AutoCloseable {
 
     private final ChildJvm process;
     private final TempoClient client;
@@ -20,17 +20,17 @@ final class ChildTempo implements AutoCloseable {
 
     /** Makes a command of arguments. */
     @FunctionalInterface
-    interface Program {
+    public interface Program {
         ChildJvm.Command command(String... arguments) throws IOException;
     }
 
     /** Starts on a folder and waits until it is ready. Blocks are cut all the time. */
-    static ChildTempo start(Path folder) throws IOException {
+    public static ChildTempo start(Path folder) throws IOException {
         return start(folder, arguments -> MainProcess.command(arguments).options("-Xmx512m"));
     }
 
     /** The same with another way to run the application. */
-    static ChildTempo start(Path folder, Program program) throws IOException {
+    public static ChildTempo start(Path folder, Program program) throws IOException {
         int api = FixedPorts.next();
         int otlp = FixedPorts.next();
         Path yaml = folder.resolve("tempo.yaml");
@@ -77,22 +77,22 @@ final class ChildTempo implements AutoCloseable {
                 .formatted(folder, api, otlp);
     }
 
-    TempoClient client() {
+    public TempoClient client() {
         return client;
     }
 
     /** Its output so far. */
-    String output() {
+    public String output() {
         return process.output();
     }
 
     /** {@code kill -9}; returns when the process is gone. */
-    void kill() {
+    public void kill() {
         process.kill();
     }
 
     /** {@code SIGTERM}; gives the exit code. */
-    int terminate() {
+    public int terminate() {
         return process.terminate();
     }
 

@@ -18,7 +18,7 @@ import java.util.Map;
  * {@code config/distributed.yaml} as components of a test use it: with a broker and a bucket of the
  * test's, and on ports of their own.
  */
-final class DistributedConfig {
+public final class DistributedConfig {
 
     private final Path folder;
     private final Map<String, String> environment = new HashMap<>();
@@ -29,7 +29,7 @@ final class DistributedConfig {
      * @param folder for their files
      * @param kafka host:port
      */
-    DistributedConfig(Path folder, String kafka, S3TestServer s3, String bucket) {
+    public DistributedConfig(Path folder, String kafka, S3TestServer s3, String bucket) {
         this.folder = folder;
         environment.putAll(
                 Map.of(
@@ -48,17 +48,17 @@ final class DistributedConfig {
     }
 
     /** Where queriers find query-frontends: host:port. */
-    void frontend(String address) {
+    public void frontend(String address) {
         environment.put("FRONTEND_ADDRESS", address);
     }
 
     /** Where backend-workers find the backend-scheduler: host:port. */
-    void scheduler(String address) {
+    public void scheduler(String address) {
         environment.put("SCHEDULER_ADDRESS", address);
     }
 
     /** What the file's references stand for. */
-    Map<String, String> environment() {
+    public Map<String, String> environment() {
         return environment;
     }
 
@@ -68,7 +68,7 @@ final class DistributedConfig {
      * @param more YAML that is added to blocks of the file, lines below the one that names the
      *     block: {@code "server:\n key: value"}; or a block that the file does not have
      */
-    List<String> arguments(String target, String... more) throws IOException {
+    public List<String> arguments(String target, String... more) throws IOException {
         int http = FixedPorts.next();
         int grpc = FixedPorts.next();
         Path files = folder.resolve(target + "-" + http);
@@ -106,7 +106,7 @@ final class DistributedConfig {
     }
 
     /** The configuration of a component in this process; as {@link #arguments}. */
-    LoadedConfig load(String target, String... more) throws IOException {
+    public LoadedConfig load(String target, String... more) throws IOException {
         return ConfigLoader.load(arguments(target, more), environment);
     }
 

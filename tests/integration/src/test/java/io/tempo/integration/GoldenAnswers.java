@@ -10,17 +10,17 @@ import java.net.http.HttpResponse;
 import java.util.List;
 
 /** The reference's answers to its data set, over HTTP. */
-final class GoldenAnswers {
+public final class GoldenAnswers {
 
     private GoldenAnswers() {}
 
     /** What is asked over HTTP. */
-    static List<Golden.Query> queries() {
+    public static List<Golden.Query> queries() {
         return Golden.queries("search", "tags", "values", "trace", "range", "instant");
     }
 
     /** Checks an answer to {@link #path}. */
-    static void check(Golden.Query query, HttpResponse<String> response) {
+    public static void check(Golden.Query query, HttpResponse<String> response) {
         assertThat(response.statusCode()).as(response.body()).isEqualTo(query.status());
         if (query.answer() == null || query.answer().isNull()) {
             return;
@@ -43,7 +43,7 @@ final class GoldenAnswers {
     }
 
     /** The path of a query, with its parameters. */
-    static String path(Golden.Query query) {
+    public static String path(Golden.Query query) {
         String window =
                 "start=" + Golden.WINDOW_START_SECONDS + "&end=" + Golden.WINDOW_END_SECONDS;
         return switch (query.kind()) {

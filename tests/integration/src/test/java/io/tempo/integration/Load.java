@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Spans on their way into a tempo, sent by several threads, and which of them it acknowledged. Each
  * trace is in one request.
  */
-final class Load {
+public final class Load {
 
     private static final int TRACES = 5;
     private static final int SPANS = 8;
@@ -37,12 +37,12 @@ final class Load {
     /** The last requests, and those that were not acknowledged. */
     private final Map<Long, byte[]> retriable = new ConcurrentHashMap<>();
 
-    Load(long seed) {
+    public Load(long seed) {
         this.seed = seed;
     }
 
     /** Threads that send until they are stopped or the tempo is gone. */
-    final class Senders implements AutoCloseable {
+    public final class Senders implements AutoCloseable {
 
         private final Thread[] threads;
         private volatile boolean stopped;
@@ -72,7 +72,7 @@ final class Load {
         }
 
         /** Waits until so many requests in all have been acknowledged. */
-        void awaitAcknowledged(long requests) throws InterruptedException {
+        public void awaitAcknowledged(long requests) throws InterruptedException {
             synchronized (Load.this) {
                 while (acknowledgedRequests < requests) {
                     assertThat(running).as("threads that send").isPositive();
@@ -82,7 +82,7 @@ final class Load {
         }
 
         /** Waits until the tempo is gone, or everything was sent. */
-        void join() throws InterruptedException {
+        public void join() throws InterruptedException {
             for (Thread thread : threads) {
                 thread.join();
             }
@@ -96,12 +96,12 @@ final class Load {
     }
 
     /** Starts to send. */
-    Senders start(TempoClient client, int threads, int requestsPerThread) {
+    public Senders start(TempoClient client, int threads, int requestsPerThread) {
         return new Senders(client, threads, requestsPerThread);
     }
 
     /** Sends a request; what it holds counts as acknowledged if the tempo says so. */
-    void send(TempoClient client) throws IOException, InterruptedException {
+    public void send(TempoClient client) throws IOException, InterruptedException {
         sendOne(client, new LoadShape(seed, TRACES, SPANS));
     }
 
@@ -118,7 +118,7 @@ final class Load {
     }
 
     /** Sends the last requests again, as clients do whose responses were lost. */
-    void retry(TempoClient client) throws IOException, InterruptedException {
+    public void retry(TempoClient client) throws IOException, InterruptedException {
         for (byte[] body : retriable.values()) {
             send(client, body);
         }
@@ -149,7 +149,7 @@ final class Load {
         return spans;
     }
 
-    synchronized long acknowledgedRequests() {
+    public synchronized long acknowledgedRequests() {
         return acknowledgedRequests;
     }
 
@@ -160,12 +160,12 @@ final class Load {
     }
 
     /** Spans by trace of all requests that have been acknowledged up to now. */
-    Map<TraceId, Integer> acknowledged() {
+    public Map<TraceId, Integer> acknowledged() {
         return Map.copyOf(acknowledged);
     }
 
     /** How many spans have been sent up to now, acknowledged or not. */
-    long sentSpans() {
+    public long sentSpans() {
         return sent.values().stream().mapToLong(Integer::longValue).sum();
     }
 
@@ -173,7 +173,7 @@ final class Load {
      * Checks the answer to a search for everything: each acknowledged trace is there once and with
      * all its spans, anything else was at least sent, and the newest come first.
      */
-    void check(JsonNode answer, Map<TraceId, Integer> acknowledgedBefore) {
+    public void check(JsonNode answer, Map<TraceId, Integer> acknowledgedBefore) {
         assertThat(found(answer)).containsAllEntriesOf(acknowledgedBefore);
     }
 
@@ -181,7 +181,7 @@ final class Load {
      * The traces of an answer to a search for everything, and how many spans of each matched;
      * checks that each is there once and with all its spans, and that the newest come first.
      */
-    Map<TraceId, Integer> found(JsonNode answer) {
+    public Map<TraceId, Integer> found(JsonNode answer) {
         Map<TraceId, Integer> found = new HashMap<>();
         long last = Long.MAX_VALUE;
         for (JsonNode trace : answer.path("traces")) {
@@ -200,12 +200,12 @@ final class Load {
     }
 
     /** Asks for acknowledged traces by id, for some of them if there are many. */
-    void checkById(TempoClient client) throws IOException, InterruptedException {
+    public void checkById(TempoClient client) throws IOException, InterruptedException {
         checkById(client, ASKED_BY_ID);
     }
 
     /** Asks for about so many of the acknowledged traces by id. */
-    void checkById(TempoClient client, int traces) throws IOException, InterruptedException {
+    public void checkById(TempoClient client, int traces) throws IOException, InterruptedException {
         int step = 1 + acknowledged.size() / traces;
         int i = 0;
         for (Map.Entry<TraceId, Integer> trace : acknowledged.entrySet()) {

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * The application in a process of its own. The first one of a JVM makes an archive of loaded
  * classes, with which the others start in half the time.
  */
-final class MainProcess {
+public final class MainProcess {
 
     /** As Surefire and Maven call the folders and jars of tests. */
     private static final String TESTS = ".*(test-classes|-tests\\.jar)";
@@ -38,7 +38,7 @@ final class MainProcess {
     }
 
     /** The command line, with a heap of 256 MB. */
-    static ChildJvm.Command command(String... arguments) throws IOException {
+    public static ChildJvm.Command command(String... arguments) throws IOException {
         MainProcess process = shared();
         return ChildJvm.of(Main.class, arguments)
                 .classPath(process.classPath)
@@ -46,7 +46,7 @@ final class MainProcess {
     }
 
     /** Makes the archive, for which the first command would wait. */
-    static void prepare() {
+    public static void prepare() {
         try {
             shared();
         } catch (IOException e) {

@@ -27,9 +27,10 @@ import java.util.Random;
  * What the diagnosis must say in every mode, about orders of which half get their last span only
  * when the others are in blocks.
  */
-final class SplitOrders {
+public final class SplitOrders {
 
-    static final String LIMITS = "overrides: {defaults: {ingestion: {max_traces_per_user: 0}}}";
+    public static final String LIMITS =
+            "overrides: {defaults: {ingestion: {max_traces_per_user: 0}}}";
 
     /** So many that their block gets an index at once. */
     private static final int VISITS = 54_000;
@@ -46,12 +47,12 @@ final class SplitOrders {
     private final List<Span> late = new ArrayList<>();
 
     /** Too early for the searches of other tests, which cover half an hour. */
-    SplitOrders() {
+    public SplitOrders() {
         this(Instant.now().getEpochSecond() - 3600, 1);
     }
 
     /** The orders of the minute from {@code start}, and a few in the minutes beside it. */
-    SplitOrders(long start, long seed) {
+    public SplitOrders(long start, long seed) {
         this.random = new Random(seed);
         this.start = start;
         this.end = start + 59;
@@ -116,7 +117,7 @@ final class SplitOrders {
     }
 
     /** Sends the spans, and checks the diagnosis with the late ones in memory and in blocks. */
-    void check(TempoClient receiver, TempoClient frontend) throws Exception {
+    public void check(TempoClient receiver, TempoClient frontend) throws Exception {
         send(receiver, "stock", stock);
         send(receiver, "web", web);
         awaitInBlocks(frontend, web);
@@ -133,7 +134,7 @@ final class SplitOrders {
      * All spans as OTLP requests of about 100 on average. Each late span comes a quarter of the
      * requests after its trace.
      */
-    List<byte[]> requests() {
+    public List<byte[]> requests() {
         int steps = 200;
         List<byte[]> requests = new ArrayList<>();
         List<Span> mixed = new ArrayList<>(web);
@@ -153,7 +154,7 @@ final class SplitOrders {
     }
 
     /** Checks that each span of the minute is counted once. */
-    void checkSpans(TempoClient frontend) throws IOException, InterruptedException {
+    public void checkSpans(TempoClient frontend) throws IOException, InterruptedException {
         String spans =
                 "/api/metrics/query?start=%d&end=%d&q=%s"
                         .formatted(start, end + 1, TestTempo.encode("{ } | count_over_time()"));
@@ -162,7 +163,7 @@ final class SplitOrders {
                 .isEqualTo(VISITS + 3 * ORDERS);
     }
 
-    void checkPages(TempoClient frontend) throws IOException, InterruptedException {
+    public void checkPages(TempoClient frontend) throws IOException, InterruptedException {
         int failed = SOLD_OUT + 1;
         JsonNode requests = page(frontend, "requests");
         assertThat(requests.path("requests").asInt()).isEqualTo(VISITS + ORDERS);

@@ -18,10 +18,10 @@ import java.time.Duration;
 import java.util.OptionalLong;
 
 /** Sends spans to a tempo and asks it, over HTTP. An answer that does not come is a failure. */
-final class TempoClient implements AutoCloseable {
+public final class TempoClient implements AutoCloseable {
 
-    static final String OTLP = "application/x-protobuf";
-    static final String PROTOBUF = "application/protobuf";
+    public static final String OTLP = "application/x-protobuf";
+    public static final String PROTOBUF = "application/protobuf";
     private static final String PARTIAL = "x-tempo-partial";
 
     /** Far more than any answer takes; what lasts longer hangs. */
@@ -33,18 +33,18 @@ final class TempoClient implements AutoCloseable {
     private final int apiPort;
     private final int otlpPort;
 
-    TempoClient(int apiPort, int otlpPort) {
+    public TempoClient(int apiPort, int otlpPort) {
         this.apiPort = apiPort;
         this.otlpPort = otlpPort;
     }
 
     /** Waits until the process says that it is ready; fails if it ends before. */
-    void awaitReady(ChildJvm process) {
+    public void awaitReady(ChildJvm process) {
         process.passes("it is ready", this::checkReady);
     }
 
     /** Waits until a tempo in this process says that it is ready. */
-    void awaitReady() {
+    public void awaitReady() {
         Eventually.passes("it is ready", this::checkReady);
     }
 
@@ -56,12 +56,12 @@ final class TempoClient implements AutoCloseable {
     }
 
     /** Sends an OTLP request in protobuf; gives the status. */
-    int send(byte[] body, String... headers) throws IOException, InterruptedException {
+    public int send(byte[] body, String... headers) throws IOException, InterruptedException {
         return post("/v1/traces", OTLP, body, headers).statusCode();
     }
 
     /** POST to the OTLP port. */
-    HttpResponse<String> post(String path, String contentType, byte[] body, String... headers)
+    public HttpResponse<String> post(String path, String contentType, byte[] body, String... headers)
             throws IOException, InterruptedException {
         HttpRequest.Builder request =
                 HttpRequest.newBuilder(URI.create("http://localhost:" + otlpPort + path))
@@ -71,25 +71,25 @@ final class TempoClient implements AutoCloseable {
         return http.send(with(request, headers), HttpResponse.BodyHandlers.ofString());
     }
 
-    HttpResponse<String> get(String pathAndQuery, String... headers)
+    public HttpResponse<String> get(String pathAndQuery, String... headers)
             throws IOException, InterruptedException {
         return http.send(
                 with(request(pathAndQuery), headers), HttpResponse.BodyHandlers.ofString());
     }
 
-    HttpResponse<byte[]> getBytes(String pathAndQuery, String... headers)
+    public HttpResponse<byte[]> getBytes(String pathAndQuery, String... headers)
             throws IOException, InterruptedException {
         return http.send(
                 with(request(pathAndQuery), headers), HttpResponse.BodyHandlers.ofByteArray());
     }
 
     /** A request for a path of the API. */
-    HttpRequest.Builder request(String pathAndQuery) {
+    public HttpRequest.Builder request(String pathAndQuery) {
         return HttpRequest.newBuilder(URI.create("http://localhost:" + apiPort + pathAndQuery))
                 .timeout(HANGS);
     }
 
-    HttpClient http() {
+    public HttpClient http() {
         return http;
     }
 
@@ -98,7 +98,7 @@ final class TempoClient implements AutoCloseable {
     }
 
     /** A body in JSON that must be there. */
-    JsonNode json(String pathAndQuery, String... headers) throws IOException, InterruptedException {
+    public JsonNode json(String pathAndQuery, String... headers) throws IOException, InterruptedException {
         HttpResponse<String> response = get(pathAndQuery, headers);
         if (response.statusCode() != 200) {
             throw new AssertionError(
@@ -108,12 +108,12 @@ final class TempoClient implements AutoCloseable {
     }
 
     /** All traces of the last half hour that match. */
-    JsonNode search(String query, String... headers) throws IOException, InterruptedException {
+    public JsonNode search(String query, String... headers) throws IOException, InterruptedException {
         return json(searchPath(query), headers);
     }
 
     /** As {@link #search}, and the answer must not say that it lacks anything. */
-    JsonNode wholeSearch(String query) throws IOException, InterruptedException {
+    public JsonNode wholeSearch(String query) throws IOException, InterruptedException {
         HttpResponse<String> response = get(searchPath(query));
         if (response.statusCode() != 200) {
             throw new AssertionError(query + ": " + response.statusCode() + " " + response.body());
@@ -128,7 +128,7 @@ final class TempoClient implements AutoCloseable {
     }
 
     /** The path of {@link #search}. */
-    static String searchPath(String query) {
+    public static String searchPath(String query) {
         long now = System.currentTimeMillis() / 1000;
         return "/api/search?limit=200000&spss=1&start="
                 + (now - 1800)
@@ -139,13 +139,13 @@ final class TempoClient implements AutoCloseable {
     }
 
     /** How many spans of the last half hour match, as a metrics query counts them. */
-    long count(String filter) throws IOException, InterruptedException {
+    public long count(String filter) throws IOException, InterruptedException {
         return wholeCount(filter)
                 .orElseThrow(() -> new AssertionError(filter + " is not counted wholly"));
     }
 
     /** As {@link #count}; empty if the answer says that it lacks something. */
-    OptionalLong wholeCount(String filter) throws IOException, InterruptedException {
+    public OptionalLong wholeCount(String filter) throws IOException, InterruptedException {
         long now = System.currentTimeMillis() / 1000;
         String path =
                 "/api/metrics/query?start="
@@ -169,7 +169,7 @@ final class TempoClient implements AutoCloseable {
     }
 
     /** What {@code /api/v2/traces} answers. */
-    TraceByIDResponse trace(TraceId id, String parameters, String... headers)
+    public TraceByIDResponse trace(TraceId id, String parameters, String... headers)
             throws IOException, InterruptedException {
         HttpRequest.Builder request =
                 request("/api/v2/traces/" + id.toHex() + parameters).header("Accept", PROTOBUF);
@@ -187,7 +187,7 @@ final class TempoClient implements AutoCloseable {
     }
 
     /** The number of spans of an answer. */
-    static int spans(TraceByIDResponse response) {
+    public static int spans(TraceByIDResponse response) {
         return response.getTrace().getResourceSpansList().stream()
                 .flatMap(r -> r.getScopeSpansList().stream())
                 .mapToInt(s -> s.getSpansCount())

@@ -17,7 +17,7 @@ import java.nio.file.Path;
  * A whole tempo in this process, on ports of its own, with its data in a folder. What integration
  * tests talk to.
  */
-final class TestTempo implements AutoCloseable {
+public final class TestTempo implements AutoCloseable {
 
     private final TempoProcess process;
     private final HttpClient client = HttpClient.newHttpClient();
@@ -30,7 +30,7 @@ final class TestTempo implements AutoCloseable {
      * Starts with these additions to a configuration that has no limits on time ranges and span
      * sets.
      */
-    static TestTempo start(Path data, String... yaml) throws StartException {
+    public static TestTempo start(Path data, String... yaml) throws StartException {
         boolean hasLiveStore = String.join("\n", yaml).contains("live_store:");
         String live =
                 """
@@ -55,7 +55,7 @@ final class TestTempo implements AutoCloseable {
      * @param trace keys of {@code storage.trace}, from the second line on indented by four
      * @param yaml more, with a live store at least
      */
-    static TestTempo startOn(String trace, String yaml) throws StartException {
+    public static TestTempo startOn(String trace, String yaml) throws StartException {
         String base =
                 """
                 server:
@@ -91,33 +91,33 @@ final class TestTempo implements AutoCloseable {
                                 "test.yaml", base + (hasFrontend ? "" : frontend) + yaml)));
     }
 
-    URI http(String pathAndQuery) {
+    public URI http(String pathAndQuery) {
         return URI.create("http://localhost:" + process.httpPort() + pathAndQuery);
     }
 
-    int httpPort() {
+    public int httpPort() {
         return process.httpPort();
     }
 
-    int grpcPort() {
+    public int grpcPort() {
         return process.grpcPort();
     }
 
-    int otlpHttpPort() {
+    public int otlpHttpPort() {
         return process.otlpHttpPort();
     }
 
-    int otlpGrpcPort() {
+    public int otlpGrpcPort() {
         return process.otlpGrpcPort();
     }
 
     /** Asks and sends over HTTP; to be closed by the caller. */
-    TempoClient client() {
+    public TempoClient client() {
         return new TempoClient(httpPort(), otlpHttpPort());
     }
 
     /** GET; the body as text. */
-    HttpResponse<String> get(String pathAndQuery, String... headers)
+    public HttpResponse<String> get(String pathAndQuery, String... headers)
             throws IOException, InterruptedException {
         HttpRequest.Builder request = HttpRequest.newBuilder(http(pathAndQuery));
         if (headers.length > 0) {
@@ -127,7 +127,7 @@ final class TestTempo implements AutoCloseable {
     }
 
     /** GET; the body as bytes. */
-    HttpResponse<byte[]> getBytes(String pathAndQuery, String... headers)
+    public HttpResponse<byte[]> getBytes(String pathAndQuery, String... headers)
             throws IOException, InterruptedException {
         HttpRequest.Builder request = HttpRequest.newBuilder(http(pathAndQuery));
         if (headers.length > 0) {
@@ -137,7 +137,7 @@ final class TestTempo implements AutoCloseable {
     }
 
     /** Sends an OTLP export request; fails if it is not taken whole. */
-    void send(String contentType, byte[] body) throws IOException, InterruptedException {
+    public void send(String contentType, byte[] body) throws IOException, InterruptedException {
         HttpResponse<String> response = post(contentType, body);
         if (response.statusCode() != 200 || response.body().contains("rejected")) {
             throw new AssertionError(response.statusCode() + ": " + response.body());
@@ -145,7 +145,7 @@ final class TestTempo implements AutoCloseable {
     }
 
     /** Sends an OTLP export request. */
-    HttpResponse<String> post(String contentType, byte[] body, String... headers)
+    public HttpResponse<String> post(String contentType, byte[] body, String... headers)
             throws IOException, InterruptedException {
         HttpRequest.Builder request =
                 HttpRequest.newBuilder(
@@ -161,7 +161,7 @@ final class TestTempo implements AutoCloseable {
         return client.send(request.build(), HttpResponse.BodyHandlers.ofString());
     }
 
-    static String encode(String text) {
+    public static String encode(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
     }
 

@@ -13,7 +13,7 @@ public final class Reservation implements AutoCloseable {
     final long number;
 
     // Guarded by the lock of QueryMemory.
-    Purpose purpose;
+    MemoryCategory purpose;
     long bytes;
     boolean staysLeader;
 

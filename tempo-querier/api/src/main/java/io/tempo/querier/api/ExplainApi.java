@@ -6,6 +6,7 @@ import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.querier.api.request.ApiException;
 import io.tempo.querier.api.request.MetricsParameters;
+import io.tempo.querier.api.request.Parameters;
 import io.tempo.querier.api.request.SearchParameters;
 
 /**

@@ -148,7 +148,7 @@ class QuickIncidentsTest {
         assertThat(read.values()).isNotEmpty().isEqualTo(full.values());
 
         // The traces may have expired since.
-        Selection later = current.during(START + 90_000, START + 90_060);
+        DiagnosisFilter later = current.during(START + 90_000, START + 90_060);
         assertThat(
                         source.ask(
                                         NOW,

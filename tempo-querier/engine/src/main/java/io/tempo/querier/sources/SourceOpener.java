@@ -15,7 +15,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Opens the data of tenants for queries. Thread-safe. */
-final class SourceOpener {
+public final class SourceOpener {
 
     private static final Logger log = LoggerFactory.getLogger(SourceOpener.class);
 
@@ -27,7 +27,7 @@ final class SourceOpener {
     /** Listed blocks with missing objects; they need no further poll. */
     private final Set<UUID> incomplete = ConcurrentHashMap.newKeySet();
 
-    SourceOpener(RecentSource recent, BlockList blocks, BlockStore store, Clock clock) {
+    public SourceOpener(RecentSource recent, BlockList blocks, BlockStore store, Clock clock) {
         this.recent = recent;
         this.blocks = blocks;
         this.redundant = new RedundantBlocks(store);
@@ -35,7 +35,7 @@ final class SourceOpener {
     }
 
     /** The current blocks and recent data of a tenant. */
-    Sources open(TenantId tenant) throws InterruptedException {
+    public Sources open(TenantId tenant) throws InterruptedException {
         Sources sources = Sources.open(tenant, recent, blocks, clock.instant());
         try {
             return sources.without(redundant.among(sources.listed()));
@@ -46,7 +46,7 @@ final class SourceOpener {
     }
 
     /** Whether a block is known to lack objects. */
-    boolean isIncomplete(UUID block) {
+    public boolean isIncomplete(UUID block) {
         return incomplete.contains(block);
     }
 
@@ -55,7 +55,7 @@ final class SourceOpener {
      *
      * @return the blocks that appear not to be deleted, and so stay in the block list
      */
-    Set<UUID> lookFor(TenantId tenant, Set<UUID> gone) {
+    public Set<UUID> lookFor(TenantId tenant, Set<UUID> gone) {
         boolean known = true;
         try {
             blocks.refresh(tenant, gone);

@@ -59,12 +59,12 @@ public record Sources(
     }
 
     /** What there is now. */
-    static Sources open(TenantId tenant, RecentSource recent, BlockList blocks, Instant now) {
+    public static Sources open(TenantId tenant, RecentSource recent, BlockList blocks, Instant now) {
         return switch (recent) {
             case RecentSource.InProcess local -> openHere(tenant, local, blocks);
             case RecentSource.Peers peers -> {
                 // The roster first: the list then has the blocks of all members that have left.
-                Roster roster = peers.roster().get();
+                MembershipSnapshot roster = peers.roster().get();
                 KnownBlocks known = blocks.known(tenant);
                 List<Scope.Partitions> members =
                         roster.members().stream()
@@ -142,7 +142,7 @@ public record Sources(
      * Only the blocks that may have spans of a time range twice, because Tempo 2 wrote them. Times
      * are in unix nanoseconds.
      */
-    Sources onlyDuplicates(long fromNanos, long toNanos) {
+    public Sources onlyDuplicates(long fromNanos, long toNanos) {
         List<PossibleDuplicate> candidates = listed().possibleDuplicates();
         Set<BlockMeta> found = new LinkedHashSet<>();
         Set<BlockMeta> read = candidates.isEmpty() ? Set.of() : new HashSet<>(blocks);
@@ -155,17 +155,17 @@ public record Sources(
     }
 
     /** Some of the sources; they are readable as long as these are open. */
-    Sources only(List<RecentPart> parts, List<Scope.Partitions> scopes, List<BlockMeta> metas) {
+    public Sources only(List<RecentPart> parts, List<Scope.Partitions> scopes, List<BlockMeta> metas) {
         return new Sources(tenant, known, parts, scopes, metas, missingRecent, Optional.empty());
     }
 
     /** The same recent data beside other blocks. */
-    Sources withBlocks(List<BlockMeta> metas) {
+    public Sources withBlocks(List<BlockMeta> metas) {
         return only(recent, partitions, metas);
     }
 
     /** Some recent parts, and all that the live-stores have, stored or not. */
-    Sources onlyRecent(List<RecentPart> parts) {
+    public Sources onlyRecent(List<RecentPart> parts) {
         List<Scope.Partitions> all =
                 partitions.stream().map(Scope.Partitions::withStoredSpans).toList();
         return only(parts, all, List.of());
@@ -180,7 +180,7 @@ public record Sources(
     }
 
     /** When the recent data here was looked at; the latest of all times if it is elsewhere. */
-    long moment() {
+    public long moment() {
         return view.map(RecentView::moment).orElse(Long.MAX_VALUE);
     }
 
@@ -190,10 +190,10 @@ public record Sources(
      * @param places only the sources that have such spans; closed with these sources
      * @param traces tells them, as far as it is known here
      */
-    record Arrivals(Sources places, Predicate<TraceId> traces) {}
+    public record Arrivals(Sources places, Predicate<TraceId> traces) {}
 
     /** What has arrived since a moment. */
-    Arrivals since(long earlier) {
+    public Arrivals since(long earlier) {
         RecentView.Arrivals here =
                 view.map(v -> v.since(earlier))
                         .orElseGet(() -> new RecentView.Arrivals(List.of(), id -> true));

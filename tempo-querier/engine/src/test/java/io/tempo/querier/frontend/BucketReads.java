@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 
 /** Makes a store be read as a bucket is, and notes the key of each read. Thread-safe. */
-final class BucketReads {
+public final class BucketReads {
     private final Queue<String> keys = new ConcurrentLinkedQueue<>();
     private volatile Consumer<String> before = key -> {};
 
@@ -43,7 +43,7 @@ final class BucketReads {
     }
 
     /** The keys that were read since the last call. */
-    List<String> take() {
+    public List<String> take() {
         List<String> taken = List.copyOf(keys);
         keys.clear();
         return taken;

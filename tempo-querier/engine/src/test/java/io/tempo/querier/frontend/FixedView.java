@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /** A view of recent data that shows what a test gives it. */
-record FixedView(Set<UUID> blockIds, List<RecentPart> parts, Runnable onClose)
+public record FixedView(Set<UUID> blockIds, List<RecentPart> parts, Runnable onClose)
         implements RecentView {
 
     @Override

@@ -37,7 +37,6 @@ import io.tempo.core.testing.Traces;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
-import io.tempo.querier.api.response.ProtoJson;
 import io.tempo.querier.frontend.context.Caller;
 import io.tempo.querier.frontend.context.Explanation;
 import io.tempo.querier.frontend.context.QueryContext;
@@ -333,7 +332,7 @@ public final class FrontendKit {
                 frontend.search(query(), search(query, limit), PartialAnswers.unwanted())
                         .traces()) {
             text.append("TraceMatch[").append(trace.durationNanos()).append(' ');
-            text.append(ProtoJson.print(trace.toProto(true))).append("]\n");
+            text.append(trace.toProto(true)).append("]\n");
         }
         return text.toString();
     }

@@ -52,30 +52,30 @@ import java.util.function.UnaryOperator;
 
 /** Blocks with index files in memory, and query-frontends over them. */
 public final class IndexKit {
-    static final TenantId TENANT = TenantId.SINGLE_TENANT;
+    public static final TenantId TENANT = TenantId.SINGLE_TENANT;
     static final long MEMORY_BYTES = 64 << 20;
 
     private static final QueryFrontendConfig CONFIG = ConfigLoader.fromYaml("{}").queryFrontend();
 
-    final MemoryObjectStore objects = new MemoryObjectStore();
-    final List<BlockMeta> live = new ArrayList<>();
+    public final MemoryObjectStore objects = new MemoryObjectStore();
+    public final List<BlockMeta> live = new ArrayList<>();
 
     final BlockStore store = new BlockStore(objects, 1 << 24, 1 << 24, new ColumnCache(0));
-    final IndexStore indexes = new IndexStore(store, 1 << 24);
+    public final IndexStore indexes = new IndexStore(store, 1 << 24);
     private long ids;
 
     /** What the servers have that are made from now on. */
-    RecentSource recent = new RecentSource.InProcess(new FrontendKit.NothingRecent());
+    public RecentSource recent = new RecentSource.InProcess(new FrontendKit.NothingRecent());
 
-    JobRunner liveStores;
-    UnaryOperator<JobRunner> wire = UnaryOperator.identity();
-    long resultCacheBytes;
-    Set<JobFeature> features = JobFeature.ALL;
+    public JobRunner liveStores;
+    public UnaryOperator<JobRunner> wire = UnaryOperator.identity();
+    public long resultCacheBytes;
+    public Set<JobFeature> features = JobFeature.ALL;
 
     /** A query-frontend with a querier, whose caches are empty at first. */
-    final class Server implements AutoCloseable {
-        final BucketReads reads = new BucketReads();
-        final QueryFrontend frontend;
+    public final class Server implements AutoCloseable {
+        public final BucketReads reads = new BucketReads();
+        public final QueryFrontend frontend;
         final Querier querier;
 
         final JobQueue queue;
@@ -85,7 +85,7 @@ public final class IndexKit {
             this(FrontendKit.memory(answerBytes), TestQueriers.scheduler());
         }
 
-        Server(QueryMemory memory, ScanScheduler scans) {
+        public Server(QueryMemory memory, ScanScheduler scans) {
             BlockStore own =
                     new BlockStore(reads.over(objects), 1 << 26, 1 << 24, new ColumnCache(1 << 26));
             BlockList list = new BlockList(Clock.systemUTC());
@@ -113,7 +113,7 @@ public final class IndexKit {
         }
     }
 
-    Server server() {
+    public Server server() {
         return new Server(1 << 30);
     }
 
@@ -148,7 +148,7 @@ public final class IndexKit {
         }
     }
 
-    BlockSpec spec(BlockVersion version) {
+    public BlockSpec spec(BlockVersion version) {
         return BlockSpec.of(new UUID(1, ++ids), TENANT.value(), version);
     }
 
@@ -157,14 +157,14 @@ public final class IndexKit {
     }
 
     /** A block that only a live-store has. */
-    BlockPart writeRecent(SpanColumns spans) throws IOException {
+    public BlockPart writeRecent(SpanColumns spans) throws IOException {
         BlockMeta meta = write(spans);
         live.remove(meta);
         return new BlockPart(store, meta, false);
     }
 
     /** Stores a live block, in place of any with its id. */
-    BlockMeta write(SpanColumns spans, BlockSpec spec) throws IOException {
+    public BlockMeta write(SpanColumns spans, BlockSpec spec) throws IOException {
         BlockMeta meta =
                 BlockWriter.write(
                         spans,
@@ -189,7 +189,7 @@ public final class IndexKit {
      *
      * @param dropped traces to leave out; null for none
      */
-    void merge(List<BlockMeta> inputs, DropFilter dropped) throws IOException {
+    public void merge(List<BlockMeta> inputs, DropFilter dropped) throws IOException {
         List<BlockReader> readers = new ArrayList<>();
         for (BlockMeta input : inputs) {
             readers.add(store.open(input));
@@ -233,7 +233,7 @@ public final class IndexKit {
         publish();
     }
 
-    void publish() throws IOException {
+    public void publish() throws IOException {
         indexes.publish(TENANT, indexes.survey(TENANT));
     }
 

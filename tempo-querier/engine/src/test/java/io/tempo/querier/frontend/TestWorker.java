@@ -5,7 +5,7 @@ import io.tempo.querier.frontend.queue.JobQueue;
 import java.util.function.Consumer;
 
 /** A querier that does with jobs what a test says. */
-record TestWorker(Consumer<JobQueue.Assignment> jobs) implements JobQueue.Worker {
+public record TestWorker(Consumer<JobQueue.Assignment> jobs) implements JobQueue.Worker {
 
     @Override
     public boolean give(JobQueue.Assignment job) {

@@ -4,14 +4,13 @@ import io.tempo.app.process.StartException;
 import io.tempo.integration.SplitOrders;
 import io.tempo.integration.TempoClient;
 import io.tempo.integration.TestTempo;
-import io.tempo.integration.cluster.ClusterContract;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 
-/** {@link SplitOrders} without Kafka; {@link ClusterContract} has the separate components. */
+/** {@link SplitOrders} without Kafka; {@code ClusterContract} has the separate components. */
 final class SplitOrdersTest {
 
     @TempDir private Path folder;

@@ -3,13 +3,13 @@ package io.tempo.querier.api.request;
 import com.linecorp.armeria.common.HttpStatus;
 
 /** An error response: the HTTP status and the message for the client. */
-final class ApiException extends Exception {
+public final class ApiException extends Exception {
 
     private static final long serialVersionUID = 1L;
 
     private final transient HttpStatus status;
 
-    ApiException(HttpStatus status, String message) {
+    public ApiException(HttpStatus status, String message) {
         this(status, message, null);
     }
 
@@ -18,7 +18,7 @@ final class ApiException extends Exception {
         this.status = status;
     }
 
-    static ApiException badRequest(String message) {
+    public static ApiException badRequest(String message) {
         return new ApiException(HttpStatus.BAD_REQUEST, message);
     }
 
@@ -28,11 +28,11 @@ final class ApiException extends Exception {
      * @param cause has the message; if its own cause is a {@link
      *     io.tempo.core.traceql.TraceQlException}, clients can learn where the query is wrong
      */
-    static ApiException badRequest(IllegalArgumentException cause) {
+    public static ApiException badRequest(IllegalArgumentException cause) {
         return new ApiException(HttpStatus.BAD_REQUEST, cause.getMessage(), cause.getCause());
     }
 
-    HttpStatus status() {
+    public HttpStatus status() {
         return status;
     }
 }

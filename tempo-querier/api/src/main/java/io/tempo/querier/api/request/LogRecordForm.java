@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** How the trace API returns log records, by its parameter {@code log_records}. */
-enum LogRecordForm {
+public enum LogRecordForm {
     /** As events of their spans. */
     EVENTS,
 
@@ -30,9 +30,9 @@ enum LogRecordForm {
     private static final String PARAMETER = "log_records";
 
     /** The parameters that ask for {@link #SPANS}. */
-    static final Parameters AS_STORED = Parameters.NONE.with(PARAMETER, "spans");
+    public static final Parameters AS_STORED = Parameters.NONE.with(PARAMETER, "spans");
 
-    static LogRecordForm of(Parameters parameters) throws ApiException {
+    public static LogRecordForm of(Parameters parameters) throws ApiException {
         String text = parameters.text(PARAMETER).orElse("events");
         return switch (text) {
             case "events" -> EVENTS;
@@ -45,7 +45,7 @@ enum LogRecordForm {
     }
 
     /** Converts the records in the result of a query, which may be one page of a trace. */
-    TraceAnswer apply(TraceAnswer answer, TraceQuery query, SpanFilter filter) {
+    public TraceAnswer apply(TraceAnswer answer, TraceQuery query, SpanFilter filter) {
         boolean isPage =
                 answer.rest().isPresent() || !query.begin().equals(TraceCombiner.BEGINNING);
         return new TraceAnswer(
@@ -62,7 +62,7 @@ enum LogRecordForm {
      * cannot become an event stays a span if the filter asks for it, or if its span may be on
      * another page.
      */
-    TracesData apply(TracesData trace, SpanFilter filter, boolean isPage) {
+    public TracesData apply(TracesData trace, SpanFilter filter, boolean isPage) {
         Supplier<Set<ByteString>> matching = Suppliers.memoize(() -> matchingIds(trace, filter));
         Predicate<Span> stays =
                 record ->

@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
  * @param maxExemplars exemplars of the answer, 0 for none
  * @param maxSeries series of the answer; 0 for no limit
  */
-record MetricsParameters(
+public record MetricsParameters(
         String query,
         TimeAxis axis,
         boolean instant,
@@ -51,7 +51,7 @@ record MetricsParameters(
      *
      * @param maxDuration the longest time range of the tenant; zero for that of the configuration
      */
-    static MetricsParameters parse(
+    public static MetricsParameters parse(
             Parameters parameters,
             boolean instant,
             QueryFrontendConfig config,
@@ -94,7 +94,7 @@ record MetricsParameters(
     }
 
     /** The parameter {@code q}, or else {@code query}; empty if neither is given. */
-    static String queryText(Parameters parameters) {
+    public static String queryText(Parameters parameters) {
         return parameters.text("q").or(() -> parameters.text("query")).orElse("");
     }
 
@@ -127,7 +127,7 @@ record MetricsParameters(
      *
      * @param maxBytes that the series of one partial result may take
      */
-    MetricsRequest request(long maxBytes) {
+    public MetricsRequest request(long maxBytes) {
         return new MetricsRequest(axis, instant, maxExemplars, maxBytes);
     }
 

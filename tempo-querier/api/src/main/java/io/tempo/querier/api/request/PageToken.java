@@ -18,9 +18,9 @@ import java.util.Optional;
  * @param question a hash of what is searched for
  * @param window that of the first page, so that relative times do not move
  */
-record PageToken(int question, TimeWindow window, SearchPage page) {
+public record PageToken(int question, TimeWindow window, SearchPage page) {
 
-    static final String PARAMETER = "page";
+    public static final String PARAMETER = "page";
 
     /** Asks for the first page, and for a token. Strict clients of Tempo refuse unknown fields. */
     static final String FIRST = "first";
@@ -70,12 +70,12 @@ record PageToken(int question, TimeWindow window, SearchPage page) {
     }
 
     /** The token of another page of the same search. */
-    PageToken at(SearchPage other) {
+    public PageToken at(SearchPage other) {
         return new PageToken(question, window, other);
     }
 
     /** Letters, digits, {@code -} and {@code _}. */
-    String text() {
+    public String text() {
         PageTokenMessage.Builder message =
                 PageTokenMessage.newBuilder()
                         .setQuestion(question)

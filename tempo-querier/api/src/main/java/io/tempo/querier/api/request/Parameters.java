@@ -16,23 +16,23 @@ import java.util.function.Predicate;
  * The parameters of a request's URL, typed. A parameter that is there but empty is not there; of
  * several, the first counts.
  */
-record Parameters(QueryParams params) {
+public record Parameters(QueryParams params) {
 
-    static final Parameters NONE = new Parameters(QueryParams.of());
+    public static final Parameters NONE = new Parameters(QueryParams.of());
 
     /** These, with one set to the text of a value; null or "" takes it away. */
-    Parameters with(String name, Object value) {
+    public Parameters with(String name, Object value) {
         return new Parameters(params.toBuilder().set(name, Objects.toString(value, "")).build());
     }
 
     /** Only those of the time range. */
-    Parameters timeRange() {
+    public Parameters timeRange() {
         return NONE.with("since", params.get("since"))
                 .with("start", params.get("start"))
                 .with("end", params.get("end"));
     }
 
-    Optional<String> text(String name) {
+    public Optional<String> text(String name) {
         String value = params.get(name);
         return value == null || value.isEmpty() ? Optional.empty() : Optional.of(value);
     }
@@ -43,7 +43,7 @@ record Parameters(QueryParams params) {
      * @param expected describes both, for the error
      * @param parser throws if a text is malformed
      */
-    <T> Optional<T> value(
+    public <T> Optional<T> value(
             String name, String expected, Function<String, T> parser, Predicate<T> isValid)
             throws ApiException {
         Optional<String> text = text(name);
@@ -59,7 +59,7 @@ record Parameters(QueryParams params) {
     }
 
     /** A number from 0 to {@code max}. */
-    long number(String name, long max, long absent) throws ApiException {
+    public long number(String name, long max, long absent) throws ApiException {
         String expected = "expected a whole number from 0 to " + max;
         return value(name, expected, Long::valueOf, n -> n >= 0 && n <= max).orElse(absent);
     }
@@ -79,7 +79,7 @@ record Parameters(QueryParams params) {
     }
 
     /** A boolean in one of Go's spellings. */
-    boolean bool(String name, boolean absent) throws ApiException {
+    public boolean bool(String name, boolean absent) throws ApiException {
         return switch (params.get(name, "")) {
             case "" -> absent;
             case "1", "t", "T", "TRUE", "true", "True" -> true;
@@ -90,12 +90,12 @@ record Parameters(QueryParams params) {
     }
 
     /** False with {@code index=false}, which stands for the hint where there is no query. */
-    boolean usesIndex() throws ApiException {
+    public boolean usesIndex() throws ApiException {
         return bool("index", true);
     }
 
     /** A duration in Go's syntax, such as {@code 1.5s}. */
-    Optional<Duration> duration(String name) throws ApiException {
+    public Optional<Duration> duration(String name) throws ApiException {
         try {
             return text(name).map(GoDuration::parse);
         } catch (IllegalArgumentException e) {
@@ -104,7 +104,7 @@ record Parameters(QueryParams params) {
     }
 
     /** {@code since}: a positive duration in the syntax of Prometheus, at most {@code max}. */
-    Optional<Duration> since(Duration max) throws ApiException {
+    public Optional<Duration> since(Duration max) throws ApiException {
         return value(
                 "since",
                 "expected a duration such as 15m, 2h or 1d",
@@ -118,12 +118,12 @@ record Parameters(QueryParams params) {
     }
 
     /** A value from outside as part of a message: no longer than a line. */
-    static String quoted(String value) {
+    public static String quoted(String value) {
         return '"' + shown(value) + '"';
     }
 
     /** {@link #quoted} without quotes. */
-    static String shown(String value) {
+    public static String shown(String value) {
         String cut = value.length() <= 80 ? value : value.substring(0, 80) + "…";
         return printable(cut);
     }

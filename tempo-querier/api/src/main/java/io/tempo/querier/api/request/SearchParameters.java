@@ -24,7 +24,7 @@ import java.util.OptionalLong;
  *     empty if none is wanted
  * @param page empty if the client does not ask for pages
  */
-record SearchParameters(
+public record SearchParameters(
         Optional<String> query,
         Map<String, String> tags,
         Optional<Duration> minDuration,
@@ -35,7 +35,7 @@ record SearchParameters(
         TimeWindow window,
         Optional<PageToken> page) {
 
-    static final String CURSOR = "cursor";
+    public static final String CURSOR = "cursor";
 
     private static final int DEFAULT_SPANS_PER_SPAN_SET = 3;
 
@@ -44,7 +44,7 @@ record SearchParameters(
      *
      * @param maxDuration the longest time range of the tenant; zero for any
      */
-    static SearchParameters parse(
+    public static SearchParameters parse(
             Parameters parameters, QueryFrontendConfig config, Duration maxDuration, Instant now)
             throws ApiException {
         QueryFrontendConfig.Search search = config.search();
@@ -118,7 +118,7 @@ record SearchParameters(
     }
 
     /** Refuses a query text that is longer than the limit. */
-    static void checkSize(String query, QueryFrontendConfig config) throws ApiException {
+    public static void checkSize(String query, QueryFrontendConfig config) throws ApiException {
         int most = config.maxQueryExpressionSizeBytes();
         if (most > 0 && query.length() > most) {
             throw ApiException.badRequest(

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * @param startSeconds first second
  * @param endSeconds last second
  */
-record TimeWindow(long startSeconds, long endSeconds) {
+public record TimeWindow(long startSeconds, long endSeconds) {
 
     private static final long MAX_SECONDS = 0xFFFFFFFFL;
 
@@ -32,7 +32,7 @@ record TimeWindow(long startSeconds, long endSeconds) {
      *
      * @param maxDuration the longest window of the tenant; zero for that of the configuration
      */
-    static TimeWindow parse(
+    public static TimeWindow parse(
             Parameters parameters, QueryFrontendConfig config, Duration maxDuration, Instant now)
             throws ApiException {
         long latest = now.minus(config.queryEndCutoff()).getEpochSecond();
@@ -86,12 +86,12 @@ record TimeWindow(long startSeconds, long endSeconds) {
     }
 
     /** First nanosecond. */
-    long startNanos() {
+    public long startNanos() {
         return startSeconds * 1_000_000_000L;
     }
 
     /** Last nanosecond. */
-    long endNanos() {
+    public long endNanos() {
         return endSeconds * 1_000_000_000L + 999_999_999L;
     }
 }

@@ -20,15 +20,15 @@ import java.util.stream.IntStream;
  * @param ancestorDepth levels of ancestors of a match that are kept; -1: all
  * @param descendantDepth levels of descendants of a match that are kept; -1: all
  */
-record TraceFilter(SpanFilter filter, int ancestorDepth, int descendantDepth) {
+public record TraceFilter(SpanFilter filter, int ancestorDepth, int descendantDepth) {
 
-    static final TraceFilter ALL = new TraceFilter(SpanFilter.ALL, 0, 0);
+    public static final TraceFilter ALL = new TraceFilter(SpanFilter.ALL, 0, 0);
 
     /**
      * Reads {@code q}, {@code keep_hierarchy}, {@code match_depth} and {@code ancestor_depth};
      * {@link #ALL} if there is no {@code q}.
      */
-    static TraceFilter parse(Parameters parameters) throws ApiException {
+    public static TraceFilter parse(Parameters parameters) throws ApiException {
         SpanFilter filter = spans(parameters);
         if (filter == SpanFilter.ALL) {
             return ALL;
@@ -40,7 +40,7 @@ record TraceFilter(SpanFilter filter, int ancestorDepth, int descendantDepth) {
     }
 
     /** Which spans {@code q} names; all if it is not given. */
-    static SpanFilter spans(Parameters parameters) throws ApiException {
+    public static SpanFilter spans(Parameters parameters) throws ApiException {
         String text = parameters.text("q").orElse("");
         try {
             return text.isBlank() ? SpanFilter.ALL : SpanFilter.ofTrace(text);
@@ -50,7 +50,7 @@ record TraceFilter(SpanFilter filter, int ancestorDepth, int descendantDepth) {
     }
 
     /** Whether relatives of matching spans are kept, for which the whole trace is needed. */
-    boolean keepsRelatives() {
+    public boolean keepsRelatives() {
         return ancestorDepth != 0 || descendantDepth != 0;
     }
 
@@ -58,7 +58,7 @@ record TraceFilter(SpanFilter filter, int ancestorDepth, int descendantDepth) {
      * The trace with only the spans that are kept, and all log records for {@link LogRecordForm};
      * empty if all spans are kept.
      */
-    Optional<TracesData> apply(TracesData trace) {
+    public Optional<TracesData> apply(TracesData trace) {
         SpanColumns columns = TraceColumns.of(trace);
         BitSet matches = filter.matches(columns, () -> false);
         int[] parents = parents(columns);

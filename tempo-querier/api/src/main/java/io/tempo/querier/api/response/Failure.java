@@ -25,13 +25,13 @@ import java.util.concurrent.CancellationException;
  * @param code over gRPC
  * @param message one line
  */
-record Failure(HttpStatus status, Status.Code code, String message) {
+public record Failure(HttpStatus status, Status.Code code, String message) {
 
     private static final Logger log = LoggerFactory.getLogger(Failure.class);
     private static final HttpStatus CLIENT_CLOSED = HttpStatus.valueOf(499);
 
     /** As {@link #of}; logs what is this program's fault. */
-    static Failure logged(String what, Throwable cause) {
+    public static Failure logged(String what, Throwable cause) {
         Failure failure = of(cause);
         if (failure.isInternal()) {
             log.error("{} failed", what, cause);
@@ -39,7 +39,7 @@ record Failure(HttpStatus status, Status.Code code, String message) {
         return failure;
     }
 
-    static Failure of(Throwable cause) {
+    public static Failure of(Throwable cause) {
         return switch (cause) {
             case ApiException e -> new Failure(e.status(), code(e.status()), e.getMessage());
             case TraceQlException e -> bad("invalid TraceQL query: " + e.getMessage());

@@ -7,15 +7,15 @@ import com.google.protobuf.Message;
 import io.tempo.core.json.Json;
 
 /** Answers as JSON trees, which can be changed before they are sent. */
-final class JsonTrees {
+public final class JsonTrees {
 
     private JsonTrees() {}
 
-    static ObjectNode of(Record answer) {
+    public static ObjectNode of(Record answer) {
         return Json.MAPPER.valueToTree(answer);
     }
 
-    static ObjectNode of(Message answer) {
+    public static ObjectNode of(Message answer) {
         try {
             return Json.MAPPER.readValue(ProtoJson.print(answer), ObjectNode.class);
         } catch (JsonProcessingException e) {

@@ -27,7 +27,7 @@ import java.util.List;
  * Answers as a language model reads them best: short JSON with ids in hexadecimal digits, numbers
  * as numbers, and attributes as objects. Asked for by {@code Accept: application/vnd.grafana.llm}.
  */
-final class LlmFormat {
+public final class LlmFormat {
 
     private static final String ACCEPT = "application/vnd.grafana.llm";
     private static final MediaType TYPE = MediaType.create("application", "vnd.grafana.llm+json");
@@ -39,19 +39,19 @@ final class LlmFormat {
     private LlmFormat() {}
 
     /** Whether a request wants this, and none of the forms that come before it. */
-    static boolean isAskedFor(RequestHeaders headers) {
+    public static boolean isAskedFor(RequestHeaders headers) {
         String accept = headers.get(HttpHeaderNames.ACCEPT, "");
         return accept.contains(ACCEPT)
                 && !accept.contains("application/protobuf")
                 && !accept.contains("application/json");
     }
 
-    static HttpResponse response(JsonNode body, List<String> unreadable) {
+    public static HttpResponse response(JsonNode body, List<String> unreadable) {
         return ResponseFormat.response(TYPE, HttpData.ofUtf8(body.toString()), unreadable);
     }
 
     /** A trace; an empty object if there is none. */
-    static ObjectNode trace(TraceByIDResponse response) {
+    public static ObjectNode trace(TraceByIDResponse response) {
         ObjectNode root = JSON.objectNode();
         if (response.getTrace().getResourceSpansCount() == 0) {
             return root;
@@ -129,7 +129,7 @@ final class LlmFormat {
     }
 
     /** Values of a tag by their type. */
-    static ObjectNode tagValues(SearchTagValuesV2Response response) {
+    public static ObjectNode tagValues(SearchTagValuesV2Response response) {
         ObjectNode root = JSON.objectNode();
         ObjectNode byType = root.putObject("tagValues");
         for (TagValue value : response.getTagValuesList()) {

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.IntConsumer;
 
 /** Writes an outline as JSON. For one thread. */
-final class OutlineJson {
+public final class OutlineJson {
 
     private final TraceOutline outline;
     private final PieceWriter pieces;
@@ -28,7 +28,7 @@ final class OutlineJson {
      *
      * @param missing messages about omitted spans
      */
-    static void write(TraceOutline outline, List<String> missing, PieceWriter pieces) {
+    public static void write(TraceOutline outline, List<String> missing, PieceWriter pieces) {
         new OutlineJson(outline, pieces).write(missing);
     }
 

@@ -16,7 +16,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 
 /** Writes an outline as {@code outline.proto} describes it. For one thread. */
-final class OutlineProtobuf {
+public final class OutlineProtobuf {
 
     private static final Column[] COMMON = {
         Column.SERVICE, Column.NAME, Column.KIND, Column.STATUS, Column.EVENTS, Column.LINKS
@@ -42,7 +42,7 @@ final class OutlineProtobuf {
      *
      * @param missing messages about omitted spans
      */
-    static void write(TraceOutline outline, List<String> missing, PieceWriter pieces) {
+    public static void write(TraceOutline outline, List<String> missing, PieceWriter pieces) {
         try {
             new OutlineProtobuf(outline, pieces).write(missing);
         } catch (IOException e) {

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  * Sends a large response in pieces. One piece is encoded while the previous one is compressed and
  * sent, and no more than these two wait for a slow client. For one thread.
  */
-final class PieceWriter {
+public final class PieceWriter {
 
     /** The size of a piece, in bytes or characters. */
     static final int PIECE = 1 << 16;
@@ -31,7 +31,7 @@ final class PieceWriter {
      * @param content writes it, in a thread of its own; a {@link CompletionException} aborts the
      *     response quietly
      */
-    static HttpResponse response(ResponseHeaders headers, Consumer<PieceWriter> content) {
+    public static HttpResponse response(ResponseHeaders headers, Consumer<PieceWriter> content) {
         HttpResponseWriter response = HttpResponse.streaming();
         response.write(headers);
         Thread.ofVirtual()
@@ -52,7 +52,7 @@ final class PieceWriter {
     }
 
     /** Sends a piece once the client has taken the one before. */
-    void send(HttpData piece) {
+    public void send(HttpData piece) {
         taken.join();
         if (response.tryWrite(piece)) {
             taken = response.whenConsumed();

@@ -15,7 +15,7 @@ import io.tempo.core.traceql.TraceQlException;
  * Errors as JSON (RFC 9457), for clients that accept its media type. An error in a query has its
  * place beside it: {@code line}, {@code column} and {@code length}, as {@link Position} counts.
  */
-final class ProblemDetails {
+public final class ProblemDetails {
 
     private static final MediaType TYPE = MediaType.create("application", "problem+json");
 
@@ -24,7 +24,7 @@ final class ProblemDetails {
     private ProblemDetails() {}
 
     /** Whether a client asks for errors in this form. */
-    static boolean areWanted(RequestHeaders headers) {
+    public static boolean areWanted(RequestHeaders headers) {
         return headers.get(HttpHeaderNames.ACCEPT, "").contains("application/problem+json");
     }
 
@@ -33,7 +33,7 @@ final class ProblemDetails {
      *
      * @param cause the exception behind {@code failure}
      */
-    static HttpResponse response(Failure failure, Throwable cause) {
+    public static HttpResponse response(Failure failure, Throwable cause) {
         ObjectNode problem = JsonNodeFactory.instance.objectNode();
         Throwable reason = cause.getCause() instanceof TraceQlException ? cause.getCause() : cause;
         String type = reason instanceof TraceQlException ? "invalid-query" : typeOf(failure);

@@ -9,4 +9,4 @@ import java.util.List;
  * @param unreadable what is wrong with data that the answer is without, because it could not be
  *     read
  */
-record Reply<M>(M message, List<String> unreadable) {}
+public record Reply<M>(M message, List<String> unreadable) {}

@@ -16,7 +16,7 @@ import io.tempo.querier.api.request.ApiException;
 import java.util.List;
 
 /** The forms that an answer can have. */
-enum ResponseFormat {
+public enum ResponseFormat {
     JSON(MediaType.create("application", "json")),
     PROTOBUF(MediaType.create("application", "protobuf"));
 
@@ -29,24 +29,24 @@ enum ResponseFormat {
         this.type = type;
     }
 
-    MediaType type() {
+    public MediaType type() {
         return type;
     }
 
     /** What a request asks for: protobuf if its Accept names it anywhere, else JSON. */
-    static ResponseFormat of(RequestHeaders headers) {
+    public static ResponseFormat of(RequestHeaders headers) {
         return headers.get(HttpHeaderNames.ACCEPT, "").contains("application/protobuf")
                 ? PROTOBUF
                 : JSON;
     }
 
     /** An answer, and what is wrong with the data that it is without. */
-    HttpResponse response(Reply<? extends Message> reply) {
+    public HttpResponse response(Reply<? extends Message> reply) {
         return response(reply.message(), reply.unreadable());
     }
 
     /** An answer, and what is wrong with the blocks that it is without. */
-    HttpResponse response(Message message, List<String> unreadable) {
+    public HttpResponse response(Message message, List<String> unreadable) {
         return response(
                 this == PROTOBUF
                         ? HttpData.wrap(message.toByteArray())
@@ -54,12 +54,12 @@ enum ResponseFormat {
                 unreadable);
     }
 
-    static HttpResponse json(JsonNode body, List<String> unreadable) {
+    public static HttpResponse json(JsonNode body, List<String> unreadable) {
         return JSON.response(HttpData.ofUtf8(body.toString()), unreadable);
     }
 
     /** An answer in JSON with one more field, whose value is JSON, too. */
-    HttpResponse response(Reply<? extends Message> reply, String field, String value)
+    public HttpResponse response(Reply<? extends Message> reply, String field, String value)
             throws ApiException {
         if (this != JSON) {
             throw ApiException.badRequest(
@@ -73,17 +73,17 @@ enum ResponseFormat {
                 reply.unreadable());
     }
 
-    HttpResponse response(HttpData body, List<String> unreadable) {
+    public HttpResponse response(HttpData body, List<String> unreadable) {
         return response(type, body, unreadable);
     }
 
     /** An answer of some type, and what it is without. */
-    static HttpResponse response(MediaType type, HttpData body, List<String> unreadable) {
+    public static HttpResponse response(MediaType type, HttpData body, List<String> unreadable) {
         return HttpResponse.of(headers(type, unreadable), body);
     }
 
     /** The headers of an answer of some type, with what it is without. */
-    static ResponseHeaders headers(MediaType type, List<String> unreadable) {
+    public static ResponseHeaders headers(MediaType type, List<String> unreadable) {
         ResponseHeadersBuilder headers = ResponseHeaders.builder(HttpStatus.OK).contentType(type);
         if (!unreadable.isEmpty()) {
             headers.set(PARTIAL_HEADER, headerText(unreadable));

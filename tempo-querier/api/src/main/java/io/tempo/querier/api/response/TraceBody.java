@@ -25,10 +25,10 @@ import java.util.function.Consumer;
  * bytes. In protobuf each page is a message of its own, which parsers merge into one. For one
  * thread.
  */
-final class TraceBody {
+public final class TraceBody {
 
     /** The API version. */
-    enum Version {
+    public enum Version {
         /** The trace alone, with its resources in {@code batches}. */
         V1,
         /** A {@link TraceByIDResponse}. */
@@ -42,19 +42,19 @@ final class TraceBody {
     private final TruncationMarks marks = new TruncationMarks();
     private boolean hasResources;
 
-    TraceBody(ResponseFormat format, Version version, Consumer<HttpData> sink) {
+    public TraceBody(ResponseFormat format, Version version, Consumer<HttpData> sink) {
         this.format = format;
         this.version = version;
         this.sink = sink;
         json.append(version == Version.V1 ? "{" : "{\"trace\":{");
     }
 
-    static Trace trace(TracesData data) {
+    public static Trace trace(TracesData data) {
         return Trace.newBuilder().addAllResourceSpans(data.getResourceSpansList()).build();
     }
 
     /** Writes the next spans; to be called at least once. */
-    void add(TracesData page) {
+    public void add(TracesData page) {
         marks.find(page);
         if (format == ResponseFormat.PROTOBUF) {
             Trace trace = trace(page);
@@ -77,7 +77,7 @@ final class TraceBody {
      *
      * @param missing messages about missing data; ignored in version 1
      */
-    void finish(Collection<String> missing) {
+    public void finish(Collection<String> missing) {
         TraceByIDResponse rest = withoutTrace(missing, marks).build();
         if (format == ResponseFormat.JSON) {
             json.append(hasResources ? "]}" : "}");
@@ -94,7 +94,7 @@ final class TraceBody {
      * The fields of the second version's answer that follow the trace, with a note on ingest
      * truncation. Truncated attributes alone do not make a trace partial: it has all its spans.
      */
-    static TraceByIDResponse.Builder withoutTrace(
+    public static TraceByIDResponse.Builder withoutTrace(
             Collection<String> missing, TruncationMarks marks) {
         List<String> messages = new ArrayList<>(missing);
         if (marks.hasMarkerSpan()) {

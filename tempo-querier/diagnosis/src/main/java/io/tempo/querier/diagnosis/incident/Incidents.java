@@ -635,7 +635,7 @@ public final class Incidents {
             return filtered.during(time.startSeconds(), time.endSeconds(), CountKey.Kind.ERROR);
         }
         // A filter makes counting slower, so the environment is tested only where it matters.
-        Selection own =
+        DiagnosisFilter own =
                 time.isEverything() && detected.showsElsewhere()
                         ? time.withQuery(detected.inEnvironment(time.query()))
                         : time;

@@ -127,7 +127,7 @@ public final class FilteredTraces {
             return of(session, part, range.sampleLimit(), part.seconds(), kinds);
         }
         // Jobs would otherwise read this whole range again, as the surroundings of the part.
-        TraceRange extent = choice().extent().during(start, end);
+        ReadWindow extent = choice().extent().during(start, end);
         long reach = CountedRange.reachOf(session.queries().sources(), extent);
         return new FilteredTraces(
                 session,

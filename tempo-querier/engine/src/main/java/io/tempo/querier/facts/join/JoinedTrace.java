@@ -91,7 +91,7 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
     }
 
     /** Returns the trace of all its fragments, with the outcome that follows from their rows. */
-    static JoinedTrace of(List<FragmentJoin.Fragment> fragments) {
+    public static JoinedTrace of(List<FragmentJoin.Fragment> fragments) {
         boolean hasErrors = fragments.stream().anyMatch(one -> one.rows().hasErrors(one.row()));
         return new JoinedTrace(
                 fragments, hasErrors ? Judgement.of(fragments, false) : Judgement.NO_ERRORS);

@@ -14,7 +14,7 @@ import java.util.List;
  * parent is not in the same block. The parent is looked up among the {@link BoundarySpan}s of the
  * other blocks.
  */
-final class OrphanParents {
+public final class OrphanParents {
     /** Up to this many candidate parents are searched linearly; more are indexed by id. */
     private static final int FEW = 16;
 
@@ -27,9 +27,9 @@ final class OrphanParents {
      * A span that may connect two blocks: its parent or one of its children may be in another
      * block. {@code fragment} tells which of the trace's blocks has the span.
      */
-    record Orphan(int fragment, BoundarySpan span) {}
+    public record Orphan(int fragment, BoundarySpan span) {}
 
-    OrphanParents(List<FragmentJoin.Fragment> fragments) {
+    public OrphanParents(List<FragmentJoin.Fragment> fragments) {
         for (int fragment = 0; fragment < fragments.size(); fragment++) {
             for (BoundarySpan span :
                     fragments.get(fragment).rows().boundarySpans(fragments.get(fragment).row())) {
@@ -40,7 +40,7 @@ final class OrphanParents {
         byId = parents.size() <= FEW ? null : Multimaps.index(parents, one -> one.span.id());
     }
 
-    List<Orphan> orphans() {
+    public List<Orphan> orphans() {
         return orphans;
     }
 
@@ -67,7 +67,7 @@ final class OrphanParents {
     }
 
     /** As {@link #parentOf}, with the block that has the parent. */
-    Orphan findParent(Orphan orphan) {
+    public Orphan findParent(Orphan orphan) {
         boolean isServer = orphan.span.type().kind() == SpanKind.SERVER;
         Orphan client = clientWithIdOf(orphan);
         if (client != null) {

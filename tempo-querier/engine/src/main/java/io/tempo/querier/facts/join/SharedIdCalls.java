@@ -13,17 +13,17 @@ import java.util.Set;
  * id of A's client span. So a block without B's spans counts a call from A to C, and C's span is no
  * orphan there. Only all spans of the trace show this.
  */
-final class SharedIdCalls {
+public final class SharedIdCalls {
 
     private SharedIdCalls() {}
 
     /** Whether an orphan has the id of a client span in another block. */
-    static boolean areIn(OrphanParents spans) {
+    public static boolean areIn(OrphanParents spans) {
         return spans.orphans().stream().anyMatch(orphan -> spans.clientWithIdOf(orphan) != null);
     }
 
     /** The server spans that have a parent in their own block, but their client in another. */
-    static List<Orphan> misplacedServers(OrphanParents spans) {
+    public static List<Orphan> misplacedServers(OrphanParents spans) {
         List<Orphan> servers =
                 spans.spans().stream().filter(one -> spans.clientWithIdOf(one) != null).toList();
         if (servers.isEmpty()) {

@@ -14,7 +14,7 @@ public final class KeyBloomFilter {
     public static final KeyBloomFilter NONE = new KeyBloomFilter(0);
 
     /** A filter that contains every key. */
-    static final KeyBloomFilter ALL = new KeyBloomFilter(new long[] {-1});
+    public static final KeyBloomFilter ALL = new KeyBloomFilter(new long[] {-1});
 
     private static final int KEYS_PER_WORD = 3;
 
@@ -29,12 +29,12 @@ public final class KeyBloomFilter {
         this.words = words;
     }
 
-    void add(long key) {
+    public void add(long key) {
         long hash = TraceOrder.mix(key);
         words[wordOf(hash)] |= bitsOf(hash);
     }
 
-    boolean mayHave(long key) {
+    public boolean mayHave(long key) {
         long hash = TraceOrder.mix(key);
         return words.length > 0 && (words[wordOf(hash)] & bitsOf(hash)) == bitsOf(hash);
     }
@@ -52,17 +52,17 @@ public final class KeyBloomFilter {
         return 1L << hash | 1L << (hash >>> 6) | 1L << (hash >>> 12) | 1L << (hash >>> 18);
     }
 
-    long memoryBytes() {
+    public long memoryBytes() {
         return (long) Long.BYTES * words.length;
     }
 
-    RowsMessages.BloomFilter toMessage() {
+    public RowsMessages.BloomFilter toMessage() {
         RowsMessages.BloomFilter.Builder message = RowsMessages.BloomFilter.newBuilder();
         Arrays.stream(words).forEach(message::addWords);
         return message.build();
     }
 
-    static KeyBloomFilter of(RowsMessages.BloomFilter message) {
+    public static KeyBloomFilter of(RowsMessages.BloomFilter message) {
         long[] words = new long[message.getWordsCount()];
         Arrays.setAll(words, message::getWords);
         return new KeyBloomFilter(words);

@@ -45,7 +45,7 @@ public record ReadWindow(
         return new ReadWindow(startSecond, endSecond, reachSeconds, other, onlyErrors);
     }
 
-    TraceFacts rowsOf(FactSource source) throws IOException {
+    public TraceFacts rowsOf(FactSource source) throws IOException {
         return onlyErrors ? source.withErrors() : source.traces();
     }
 
@@ -55,7 +55,7 @@ public record ReadWindow(
      * must also be in that sample. Random trace ids decide this, so that all blocks with spans of
      * one trace agree; with other ids, each block reads its first traces.
      */
-    IntPredicate readIn(FactSource source, TraceFacts rows) throws IOException {
+    public IntPredicate readIn(FactSource source, TraceFacts rows) throws IOException {
         if (share >= 1) {
             return row -> isNear(rows, row);
         }
@@ -74,7 +74,7 @@ public record ReadWindow(
         return rows.overlaps(row, startSecond - reachSeconds, endSecond + reachSeconds);
     }
 
-    boolean has(TraceFacts rows, int row) {
+    public boolean has(TraceFacts rows, int row) {
         return rows.overlaps(row, startSecond, endSecond);
     }
 }

@@ -58,14 +58,14 @@ public record SelectedTraces(
      * @param fragments the traces that may have spans in other blocks too, including those just
      *     outside the time range
      */
-    record Rows(TraceFacts traces, BitSet whole, BitSet fragments) {}
+    public record Rows(TraceFacts traces, BitSet whole, BitSet fragments) {}
 
     /**
      * Divides the traces of a row group into two sets. The first has those that lie wholly in this
      * block and pass the filter. The second has all that may have spans in other blocks too,
      * whether they pass the filter or not.
      */
-    Rows divide(FactSource source) throws IOException {
+    public Rows divide(FactSource source) throws IOException {
         TraceFacts rows = extent.rowsOf(source);
         IntPredicate isRead = extent.readIn(source, rows);
         BitSet whole = new BitSet();
@@ -94,7 +94,7 @@ public record SelectedTraces(
      * Returns the traces of a row group that pass the filter, divided by whether they may have
      * spans in other blocks too.
      */
-    Rows select(FactSource source) throws IOException {
+    public Rows select(FactSource source) throws IOException {
         Rows rows = divide(source);
         if (filter.isEmpty()) {
             return rows;

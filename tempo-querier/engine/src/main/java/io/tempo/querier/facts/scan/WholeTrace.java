@@ -9,7 +9,7 @@ import java.util.List;
 /**
  * A trace that has all its spans in one block, so that one row of {@link TraceFacts} describes it.
  */
-record WholeTrace(TraceFacts rows, int row) implements CountedTrace {
+public record WholeTrace(TraceFacts rows, int row) implements CountedTrace {
     @Override
     public Outcome outcome() {
         return rows.hasErrors(row) && isBackground() ? Outcome.BACKGROUND : rows.outcome(row);

@@ -51,29 +51,29 @@ public final class QueryContext {
         this.explanation = explanation;
     }
 
-    List<TenantId> tenants() {
+    public List<TenantId> tenants() {
         return caller.tenants();
     }
 
     /** The tenants, joined as in the header. */
-    String tenantName() {
+    public String tenantName() {
         return tenants().stream().map(TenantId::value).collect(Collectors.joining("|"));
     }
 
-    Operation operation() {
+    public Operation operation() {
         return operation;
     }
 
-    String text() {
+    public String text() {
         return text;
     }
 
-    Explanation explanation() {
+    public Explanation explanation() {
         return explanation;
     }
 
     /** A querier has taken a job. */
-    void started() {
+    public void started() {
         firstJobNanos.compareAndSet(-1, elapsedNanos());
     }
 
@@ -83,7 +83,7 @@ public final class QueryContext {
         return first < 0 ? elapsedNanos() : first;
     }
 
-    void usedMemory(long bytes) {
+    public void usedMemory(long bytes) {
         peakBytes.accumulateAndGet(bytes, Math::max);
     }
 
@@ -102,7 +102,7 @@ public final class QueryContext {
     }
 
     /** Completes when the client has all of the answer, or will not get it. */
-    CompletionStage<?> answered() {
+    public CompletionStage<?> answered() {
         return caller.answered();
     }
 
@@ -112,7 +112,7 @@ public final class QueryContext {
      * @throws CancellationException if nobody waits any more
      * @throws QueryTimeoutException if the time is over
      */
-    void check() {
+    public void check() {
         if (isAbandoned()) {
             throw new CancellationException("the request timed out, or the client disconnected");
         }

@@ -85,7 +85,7 @@ public final class FrontendMetrics {
     }
 
     /** A query has ended. */
-    void ended(QueryContext query, String result, boolean withinSlo, QueryWork work, int again) {
+    public void ended(QueryContext query, String result, boolean withinSlo, QueryWork work, int again) {
         String tenant = query.tenantName();
         String op = query.operation().name().toLowerCase(Locale.ROOT);
         Counter.builder("tempo_query_frontend_queries_total")

@@ -57,7 +57,7 @@ public final class JobQueue implements AutoCloseable {
     private boolean news;
 
     /** Where the jobs of one query come from. */
-    interface Source {
+    public interface Source {
 
         /**
          * The next job for which there is {@code room}, or null if there is none now; must be
@@ -81,7 +81,7 @@ public final class JobQueue implements AutoCloseable {
      * @param freeForScans those that can take a {@linkplain Job#isScan scan}, in the same order
      * @param overloaded those that are so much busier than another that no job prefers them
      */
-    record Room(
+    public record Room(
             List<Connection> connected,
             List<Connection> free,
             List<Connection> freeForScans,
@@ -91,12 +91,12 @@ public final class JobQueue implements AutoCloseable {
          * Whether a job can be given to somebody. One that was tried before waits for a querier
          * that has not had it, as long as one is connected.
          */
-        boolean isFor(boolean scan, Set<Connection> tried) {
+        public boolean isFor(boolean scan, Set<Connection> tried) {
             return choose(scan, tried) != null;
         }
 
         /** Whether a new job has no choice of queriers, or the one that it prefers can take it. */
-        boolean suits(boolean scan, OptionalLong affinity) {
+        public boolean suits(boolean scan, OptionalLong affinity) {
             return connected.size() < 2 || affinity.isEmpty() || preferred(scan, affinity).isPresent();
         }
 
@@ -116,7 +116,7 @@ public final class JobQueue implements AutoCloseable {
         }
 
         /** The queriers that have all these features. */
-        Room supporting(Set<JobFeature> required) {
+        public Room supporting(Set<JobFeature> required) {
             return required.isEmpty()
                     ? this
                     : new Room(
@@ -149,9 +149,9 @@ public final class JobQueue implements AutoCloseable {
      * @param required the features that its querier must have
      * @param affinity its {@link Affinity}
      */
-    record Offer(Assignment job, boolean scan, Set<Connection> tried, Set<JobFeature> required, OptionalLong affinity) {
+    public record Offer(Assignment job, boolean scan, Set<Connection> tried, Set<JobFeature> required, OptionalLong affinity) {
 
-        Offer(Assignment job, boolean scan, Set<Connection> tried) {
+        public Offer(Assignment job, boolean scan, Set<Connection> tried) {
             this(job, scan, tried, Set.of(), OptionalLong.empty());
         }
     }
@@ -234,7 +234,7 @@ public final class JobQueue implements AutoCloseable {
      *
      * @throws QueueFullException if the tenant has too many already
      */
-    synchronized Admission admit(String tenant) {
+    public synchronized Admission admit(String tenant) {
         if (outstanding.count(tenant) >= maxOutstandingPerTenant) {
             metrics.discarded(tenant);
             throw new QueueFullException();
@@ -245,7 +245,7 @@ public final class JobQueue implements AutoCloseable {
     }
 
     /** A query that was let in. */
-    final class Admission implements AutoCloseable {
+    public final class Admission implements AutoCloseable {
         private final String tenant;
 
         private Admission(String tenant) {
@@ -253,7 +253,7 @@ public final class JobQueue implements AutoCloseable {
         }
 
         /** Offers jobs. */
-        void add(Source source) {
+        public void add(Source source) {
             synchronized (JobQueue.this) {
                 turns.add(tenant, source);
             }
@@ -261,7 +261,7 @@ public final class JobQueue implements AutoCloseable {
         }
 
         /** Takes the offer back. */
-        void remove(Source source) {
+        public void remove(Source source) {
             synchronized (JobQueue.this) {
                 turns.remove(tenant, source);
             }
@@ -318,7 +318,7 @@ public final class JobQueue implements AutoCloseable {
     }
 
     /** The queriers that take jobs and have a feature. */
-    synchronized QuerierKeys queriersWith(JobFeature feature) {
+    public synchronized QuerierKeys queriersWith(JobFeature feature) {
         return keysOf(queriers.stream().filter(each -> each.slots > 0 && each.features.contains(feature)).toList());
     }
 
@@ -464,7 +464,7 @@ public final class JobQueue implements AutoCloseable {
      * Gives jobs until there are none, or nobody has room, or somebody else sees to it. Also for a
      * source that had no job and may have one now.
      */
-    void wakeUp() {
+    public void wakeUp() {
         for (Given next = nextGiven(); next != null; next = nextGiven()) {
             if (!next.querier.worker.give(next)) {
                 // First, or it would be given the same job again.
@@ -566,7 +566,7 @@ public final class JobQueue implements AutoCloseable {
     }
 
     /** Whether no query is admitted, offers jobs, or has one under way. */
-    synchronized boolean isIdle() {
+    public synchronized boolean isIdle() {
         return outstanding.isEmpty()
                 && turns.isEmpty()
                 && queriers.stream().allMatch(querier -> querier.busy == 0);
@@ -583,7 +583,7 @@ public final class JobQueue implements AutoCloseable {
     }
 
     /** How many {@linkplain Job#isScan scans} they take at a time. */
-    synchronized int scanSlots() {
+    public synchronized int scanSlots() {
         return queriers.stream().mapToInt(Connection::scanSlots).sum();
     }
 

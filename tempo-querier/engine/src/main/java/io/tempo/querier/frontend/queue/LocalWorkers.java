@@ -29,7 +29,7 @@ public final class LocalWorkers implements AutoCloseable {
         this(queue, runner, width, scans, waitingScans, JobFeature.ALL);
     }
 
-    LocalWorkers(
+    public LocalWorkers(
             JobQueue queue, JobRunner runner, int width, int scans, int waitingScans, Set<JobFeature> features) {
         this.features = features;
         this.runner = runner;

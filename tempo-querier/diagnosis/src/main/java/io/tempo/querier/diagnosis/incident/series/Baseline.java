@@ -13,7 +13,7 @@ import java.util.List;
  * @param end the time step after the last one of that hour
  * @param bad the requests that failed or were slow
  */
-record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSums bad) {
+public record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSums bad) {
 
     /**
      * Five minutes of the hour (a {@link TimeGrid#SLICE}) are left out as abnormal if their share
@@ -28,9 +28,9 @@ record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSums bad)
     private static final double OUTLIER_REQUESTS = 4;
 
     /** From this share of failed or slow requests on, the durations of a time are no baseline. */
-    static final double DISTORTING_SHARE = 0.25;
+    public static final double DISTORTING_SHARE = 0.25;
 
-    static Baseline before(int end, Signal.Limits limits) {
+    public static Baseline before(int end, Signal.Limits limits) {
         RequestSums all = limits.all(end - TimeGrid.USUAL, end);
         RequestSums bad = limits.bad(end - TimeGrid.USUAL, end);
         if (bad.stored() < OUTLIER_REQUESTS) {
@@ -61,7 +61,7 @@ record Baseline(Signal.Limits limits, int end, RequestSums all, RequestSums bad)
     }
 
     /** Returns the share of the requests that failed or were slow; 0 if there are no requests. */
-    double share() {
+    public double share() {
         return all.requests() == 0 ? 0 : Math.min(1, bad.requests() / all.requests());
     }
 }

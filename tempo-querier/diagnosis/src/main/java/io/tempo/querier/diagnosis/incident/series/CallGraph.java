@@ -16,7 +16,7 @@ import java.util.Set;
  * The graph of which services call which other services and dependencies. It helps to decide
  * whether two anomalies can have one cause. Not thread-safe.
  */
-final class CallGraph {
+public final class CallGraph {
 
     private final MutableGraph<Node> calls = GraphBuilder.directed().allowsSelfLoops(true).build();
 
@@ -32,13 +32,13 @@ final class CallGraph {
     /**
      * A service, given by its full name, or a dependency that sends no spans, such as a database.
      */
-    record Node(String name, boolean isService) {}
+    public record Node(String name, boolean isService) {}
 
     /**
      * Builds one graph for the whole time range, from the callers and callees that the keys of the
      * time series name. Who calls whom changes too rarely to track over time.
      */
-    CallGraph(SeriesSet series) {
+    public CallGraph(SeriesSet series) {
         for (SeriesKey key : series.ofAllRoutes().keySet()) {
             calls.addNode(service(key.service()));
             // Several services may answer at one address, such as a proxy's. The callee is then
@@ -62,7 +62,7 @@ final class CallGraph {
         }
     }
 
-    static Node service(String name) {
+    public static Node service(String name) {
         return new Node(name, true);
     }
 
@@ -70,7 +70,7 @@ final class CallGraph {
      * Returns the likely culprit if a time series shows errors or delays: the service or dependency
      * whose calls it measures, or else the service that it belongs to.
      */
-    Node suspectOf(SeriesKey key) {
+    public Node suspectOf(SeriesKey key) {
         if (key.kind() == SeriesKey.Kind.NETWORK
                 || (key.kind() == SeriesKey.Kind.CALLS && !key.otherService().isEmpty())) {
             return service(key.otherService());
@@ -86,7 +86,7 @@ final class CallGraph {
      * Returns whether {@code from} calls {@code to}, directly or indirectly, or both are the same
      * node.
      */
-    boolean leadsTo(Node from, Node to) {
+    public boolean leadsTo(Node from, Node to) {
         return callersOf(to).contains(from);
     }
 
@@ -94,7 +94,7 @@ final class CallGraph {
      * Returns whether both nodes have a common direct or indirect caller, so that one request can
      * reach both.
      */
-    boolean haveOneCaller(Node one, Node other) {
+    public boolean haveOneCaller(Node one, Node other) {
         return !Collections.disjoint(callersOf(one), callersOf(other));
     }
 

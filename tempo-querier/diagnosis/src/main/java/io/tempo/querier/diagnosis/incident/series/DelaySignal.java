@@ -4,7 +4,6 @@ import com.google.common.collect.ImmutableMap;
 
 import io.tempo.core.index.facts.RouteSeries;
 import io.tempo.core.index.facts.SeriesKey;
-import io.tempo.querier.diagnosis.incident.ChangePointSearch;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -13,12 +12,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Tells slow requests from normal ones, so that {@link ChangePointSearch} can find slowdowns. It
+ * Tells slow requests from normal ones, so that {@code ChangePointSearch} can find slowdowns. It
  * looks at one measure of a request, such as its time in one database or its number of calls. The
  * request is slow ("bad") if that measure is at least a given multiple of the median for its route
  * in the hour before.
  */
-final class DelaySignal implements Signal {
+public final class DelaySignal implements Signal {
 
     /**
      * The multiples of the median duration that are tried as the threshold for "slow", the highest
@@ -64,7 +63,7 @@ final class DelaySignal implements Signal {
      * Returns one signal over the given time series for each threshold for "slow" in {@link
      * #FACTORS}, the highest first.
      */
-    static List<Signal> of(Map<SeriesKey, TimeSeries> series, TimeGrid grid) {
+    public static List<Signal> of(Map<SeriesKey, TimeSeries> series, TimeGrid grid) {
         byte[] highest = new byte[grid.steps()];
         double[] storedBefore = new double[grid.steps() + 1];
         for (TimeSeries one : series.values()) {
@@ -142,7 +141,7 @@ final class DelaySignal implements Signal {
     }
 
     /**
-     * Several time series, each with its own threshold for "slow". {@link ChangePointSearch} asks
+     * Several time series, each with its own threshold for "slow". {@code ChangePointSearch} asks
      * for the same steps many times, and a sum may cover hundreds of series. So the prefix sums of
      * all requests and of the slow requests are cached.
      */

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 
 /** A {@link Signal} for finding bursts of errors: a request counts as "bad" if it has the error. */
-record ErrorSignal(List<SeriesKey> keys, TimeSeries errors, TimeSeries requests)
+public record ErrorSignal(List<SeriesKey> keys, TimeSeries errors, TimeSeries requests)
         implements Signal, Signal.Limits {
 
     @Override

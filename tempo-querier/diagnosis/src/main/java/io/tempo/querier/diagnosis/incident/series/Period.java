@@ -7,7 +7,7 @@ package io.tempo.querier.diagnosis.incident.series;
  * @param isOver whether later requests show that the anomaly has ended
  * @param slack by how many fine steps the start and the end may be off, because requests are rare
  */
-record Period(TimeGrid grid, int from, int to, boolean isOver, int slack) {
+public record Period(TimeGrid grid, int from, int to, boolean isOver, int slack) {
 
     /**
      * Two periods may begin this many time steps apart and still count as simultaneous. Their ends
@@ -15,7 +15,7 @@ record Period(TimeGrid grid, int from, int to, boolean isOver, int slack) {
      */
     private static final int TOLERANCE = 4;
 
-    long startSecond() {
+    public long startSecond() {
         return grid.second(from);
     }
 
@@ -23,16 +23,16 @@ record Period(TimeGrid grid, int from, int to, boolean isOver, int slack) {
         return grid.second(to);
     }
 
-    long seconds() {
+    public long seconds() {
         return grid.seconds(from, to);
     }
 
-    boolean overlaps(Period other) {
+    public boolean overlaps(Period other) {
         return startSecond() < other.endSecond() + secondsOf(other.slack)
                 && other.startSecond() < endSecond() + secondsOf(slack);
     }
 
-    boolean contains(Period other) {
+    public boolean contains(Period other) {
         int tolerance = slack + other.slack + 1;
         return isAtMost(from, other.from, tolerance)
                 && (!isOver || isAtMost(other.to, to, tolerance));
@@ -42,14 +42,14 @@ record Period(TimeGrid grid, int from, int to, boolean isOver, int slack) {
      * Returns whether both begin and end at about the same time, allowing for how vague their times
      * are if requests are rare.
      */
-    boolean coincidesWith(Period other) {
+    public boolean coincidesWith(Period other) {
         int tolerance = 2 * toleranceWith(other);
         return beginsWith(other)
                 && (!isOver || isAtMost(other.to, to, tolerance + slack))
                 && (!other.isOver || isAtMost(to, other.to, tolerance + other.slack));
     }
 
-    boolean beginsWith(Period other) {
+    public boolean beginsWith(Period other) {
         int tolerance = toleranceWith(other);
         return overlaps(other)
                 && isAtMost(from, other.from, tolerance + slack)

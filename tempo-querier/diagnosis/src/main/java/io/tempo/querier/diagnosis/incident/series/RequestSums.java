@@ -11,11 +11,11 @@ package io.tempo.querier.diagnosis.incident.series;
  * @param millis the time that they spent there, or their whole duration if the series is about
  *     whole requests; scaled up like {@code requests}
  */
-record RequestSums(double requests, double stored, double calls, double millis) {
+public record RequestSums(double requests, double stored, double calls, double millis) {
 
-    static final RequestSums NONE = new RequestSums(0, 0, 0, 0);
+    public static final RequestSums NONE = new RequestSums(0, 0, 0, 0);
 
-    RequestSums plus(RequestSums other) {
+    public RequestSums plus(RequestSums other) {
         return new RequestSums(
                 requests + other.requests,
                 stored + other.stored,
@@ -23,7 +23,7 @@ record RequestSums(double requests, double stored, double calls, double millis) 
                 millis + other.millis);
     }
 
-    RequestSums minus(RequestSums other) {
+    public RequestSums minus(RequestSums other) {
         // Differences of weighted sums have rounding errors, so return an exact zero if no request
         // is left.
         return stored == other.stored
@@ -35,11 +35,11 @@ record RequestSums(double requests, double stored, double calls, double millis) 
                         millis - other.millis);
     }
 
-    double meanMillis() {
+    public double meanMillis() {
         return requests == 0 ? 0 : millis / requests;
     }
 
-    double meanCalls() {
+    public double meanCalls() {
         return requests == 0 ? 0 : calls / requests;
     }
 }

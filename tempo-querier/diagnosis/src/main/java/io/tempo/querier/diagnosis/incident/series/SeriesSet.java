@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  * All time series of routes within a {@link TimeGrid}, with methods to look them up and add them
  * up. Not thread-safe.
  */
-final class SeriesSet {
+public final class SeriesSet {
 
     private final TimeGrid grid;
 
@@ -58,7 +58,7 @@ final class SeriesSet {
      *
      * @param cells visits its counts, whose steps last {@code stepSeconds}
      */
-    record Term(SeriesKey key, long stepSeconds, Consumer<RouteSeries.CellVisitor> cells) {}
+    public record Term(SeriesKey key, long stepSeconds, Consumer<RouteSeries.CellVisitor> cells) {}
 
     /**
      * Indexes time series by their keys.
@@ -66,7 +66,7 @@ final class SeriesSet {
      * @param memory is told how many bytes the {@link TimeSeries} that are built from this set
      *     currently take, and throws if the query may not use that much memory
      */
-    SeriesSet(TimeGrid grid, Stream<Term> all, LongConsumer memory) {
+    public SeriesSet(TimeGrid grid, Stream<Term> all, LongConsumer memory) {
         this(grid, indexed(all), memory, null, null);
     }
 
@@ -85,7 +85,7 @@ final class SeriesSet {
         byService = Multimaps.asMap(Multimaps.index(terms.keySet(), SeriesKey::service));
     }
 
-    static Stream<Term> termsOf(SeriesList list) {
+    public static Stream<Term> termsOf(SeriesList list) {
         return list.terms().stream().flatMap(SeriesSet::termsOf);
     }
 
@@ -113,7 +113,7 @@ final class SeriesSet {
      * Returns a set for each environment if a service runs in several. Otherwise it returns only
      * this set, since services that call each other may not all state their environment.
      */
-    List<SeriesSet> byEnvironment() {
+    public List<SeriesSet> byEnvironment() {
         boolean isShared =
                 byService.values().stream().anyMatch(keys -> environmentsOf(keys).size() > 1);
         return isShared ? environmentsOf(keys()).stream().map(this::in).toList() : List.of(this);
@@ -126,7 +126,7 @@ final class SeriesSet {
     }
 
     /** Returns the series of this set that are in the environment of another, if that has one. */
-    SeriesSet like(SeriesSet other) {
+    public SeriesSet like(SeriesSet other) {
         return other.environment().map(this::in).orElse(this);
     }
 
@@ -148,15 +148,15 @@ final class SeriesSet {
     }
 
     /** Returns the environment to which this set is limited; empty if it has all. */
-    Optional<String> environment() {
+    public Optional<String> environment() {
         return Optional.ofNullable(environment);
     }
 
-    SeriesSet ofAllEnvironments() {
+    public SeriesSet ofAllEnvironments() {
         return whole == null ? this : whole;
     }
 
-    TimeGrid grid() {
+    public TimeGrid grid() {
         return grid;
     }
 
@@ -164,7 +164,7 @@ final class SeriesSet {
      * Returns the keys of all time series. One key covers all versions and environments of its
      * service, and all sampling weights.
      */
-    Set<SeriesKey> keys() {
+    public Set<SeriesKey> keys() {
         return terms.keySet();
     }
 
@@ -172,20 +172,20 @@ final class SeriesSet {
      * Groups the keys of the time series that measure the same thing in different routes, such as a
      * service's time in one database. The key of each group has "" as its route.
      */
-    Map<SeriesKey, List<SeriesKey>> ofAllRoutes() {
+    public Map<SeriesKey, List<SeriesKey>> ofAllRoutes() {
         return ofAllRoutes;
     }
 
-    Set<String> services() {
+    public Set<String> services() {
         return byService.keySet();
     }
 
-    List<SeriesKey> keysOf(String service, Predicate<SeriesKey> test) {
+    public List<SeriesKey> keysOf(String service, Predicate<SeriesKey> test) {
         return byService.getOrDefault(service, List.of()).stream().filter(test).toList();
     }
 
     /** Adds up the time series with the given {@link #keys}, over all versions and environments. */
-    TimeSeries sum(Collection<SeriesKey> keys) {
+    public TimeSeries sum(Collection<SeriesKey> keys) {
         return sum(keys, _ -> true);
     }
 
@@ -193,7 +193,7 @@ final class SeriesSet {
      * Adds up the time series with the given {@link #keys}, over the versions and environments that
      * pass a test.
      */
-    TimeSeries sum(Collection<SeriesKey> keys, Predicate<Deployment> test) {
+    public TimeSeries sum(Collection<SeriesKey> keys, Predicate<Deployment> test) {
         List<Term> some = termsOf(keys).filter(term -> test.test(term.key().deployment())).toList();
         return new TimeSeries(
                 grid.steps(), consumer -> some.forEach(term -> visit(term, 0, consumer)));
@@ -207,7 +207,7 @@ final class SeriesSet {
      * Adds up time series whose duration buckets are shifted, so that the given bucket of each
      * becomes the bucket {@code aligned}.
      */
-    TimeSeries sumAligned(Map<SeriesKey, Integer> buckets, int aligned) {
+    public TimeSeries sumAligned(Map<SeriesKey, Integer> buckets, int aligned) {
         return new TimeSeries(
                 grid.steps(),
                 consumer ->
@@ -236,7 +236,7 @@ final class SeriesSet {
      * Returns the combinations of environment and version that occur in the time series with the
      * given keys, in sorted order.
      */
-    List<Deployment> deploymentsOf(Collection<SeriesKey> keys) {
+    public List<Deployment> deploymentsOf(Collection<SeriesKey> keys) {
         return termsOf(keys)
                 .map(term -> term.key().deployment())
                 .distinct()
@@ -250,7 +250,7 @@ final class SeriesSet {
      * Returns the requests to a route, or to all routes of the service if {@code route} is "". The
      * result is cached.
      */
-    TimeSeries requestsTo(String service, String route) {
+    public TimeSeries requestsTo(String service, String route) {
         return traffic.computeIfAbsent(
                 List.of(service, route),
                 _ ->
@@ -264,7 +264,7 @@ final class SeriesSet {
     }
 
     /** Returns the requests to all services. The result is cached. */
-    TimeSeries allRequests() {
+    public TimeSeries allRequests() {
         return traffic.computeIfAbsent(
                 List.of(),
                 _ -> keptSum(keys().stream().filter(key -> key.kind().isTraffic()).toList()));
@@ -281,12 +281,12 @@ final class SeriesSet {
      * Reports that the caller holds {@code bytes} of {@link TimeSeries}, on top of those that this
      * set caches. Throws if the query may not use that much memory.
      */
-    void hold(long bytes) {
+    public void hold(long bytes) {
         memory.accept(trafficBytes + bytes);
     }
 
     /** Frees the series of single routes that {@link #requestsTo} has cached. */
-    void forgetRoutes() {
+    public void forgetRoutes() {
         if (traffic.keySet().removeIf(key -> !key.isEmpty() && !key.getLast().isEmpty())) {
             trafficBytes = traffic.values().stream().mapToLong(TimeSeries::memoryBytes).sum();
         }

@@ -1,17 +1,16 @@
 package io.tempo.querier.diagnosis.incident.series;
 
 import io.tempo.core.index.facts.SeriesKey;
-import io.tempo.querier.diagnosis.incident.ChangePointSearch;
 
 import java.util.Map;
 
 /**
- * A time series of requests that are classified as good or bad (failed or slow), in which {@link
+ * A time series of requests that are classified as good or bad (failed or slow), in which {@code
  * ChangePointSearch} looks for anomalies.
  *
  * <p>Implementations are not thread-safe.
  */
-interface Signal {
+public interface Signal {
 
     /**
      * Returns false if no request of a time step can count as failed or slow, whatever the hour

@@ -6,7 +6,7 @@ import java.util.BitSet;
  * Caches the requests of single time steps. The hour before each candidate period is examined step
  * by step, and these hours overlap. Not thread-safe.
  */
-final class StepCounts {
+public final class StepCounts {
 
     /** The hour before the first step, and the step before it, have negative numbers. */
     private static final int STEPS_BEFORE = TimeGrid.USUAL + 1;
@@ -19,18 +19,19 @@ final class StepCounts {
     private final boolean[] hasRequests;
     private Signal.Limits countedWith;
 
-    StepCounts(int steps) {
+    public StepCounts(int steps) {
         bad = new double[STEPS_BEFORE + steps];
         all = new double[bad.length];
         hasRequests = new boolean[bad.length];
     }
 
-    boolean hasRequests(Signal.Limits limits, int step) {
+    public boolean hasRequests(Signal.Limits limits, int step) {
         return hasRequests[indexOf(limits, step)];
     }
 
     /** Returns whether a step has at least half the share of bad requests that a period has. */
-    boolean resembles(Signal.Limits limits, int step, double badOfPeriod, double allOfPeriod) {
+    public boolean resembles(
+            Signal.Limits limits, int step, double badOfPeriod, double allOfPeriod) {
         int i = indexOf(limits, step);
         return bad[i] > 0 && 2 * bad[i] * allOfPeriod >= badOfPeriod * all[i];
     }

@@ -11,25 +11,25 @@ import io.tempo.core.index.facts.SummedFacts;
  * @param coarseSteps how many of the first steps last {@link #COARSE_SECONDS}
  * @param stepSeconds the length of the other steps
  */
-record TimeGrid(long firstSecond, int coarseSteps, int stepSeconds, int steps) {
+public record TimeGrid(long firstSecond, int coarseSteps, int stepSeconds, int steps) {
 
-    static final int HOUR_SECONDS = 3600;
-    static final int DAY_SECONDS = 24 * HOUR_SECONDS;
-    static final int COARSE_SECONDS = 600;
+    public static final int HOUR_SECONDS = 3600;
+    public static final int DAY_SECONDS = 24 * HOUR_SECONDS;
+    public static final int COARSE_SECONDS = 600;
 
     /**
      * The number of time steps in a slice, which is five minutes with steps of ten seconds. When
      * the hour before an anomaly is measured, slices with unusually many errors or slow requests
      * are left out.
      */
-    static final int SLICE = 30;
+    public static final int SLICE = 30;
 
     /**
      * The number of earlier time steps that a step is compared with. With steps of ten seconds,
      * this is one hour. A coarse step is compared with all steps before it, which reveals slow
      * drifts.
      */
-    static final int USUAL = 12 * SLICE;
+    public static final int USUAL = 12 * SLICE;
 
     /** An incident lasts for up to a day, and needs a baseline before that. */
     private static final int LOOK_BACK_SECONDS = DAY_SECONDS + 2 * HOUR_SECONDS;
@@ -47,7 +47,7 @@ record TimeGrid(long firstSecond, int coarseSteps, int stepSeconds, int steps) {
     private static final int MAX_RANGE_STEPS = 6 * USUAL + SLICE;
 
     /** Returns the length of a step, in seconds, for a range of the given length. */
-    static int stepFor(long seconds) {
+    public static int stepFor(long seconds) {
         return RouteSeries.STEP_SECONDS
                 * (int) Math.ceilDiv(seconds, (long) RouteSeries.STEP_SECONDS * MAX_RANGE_STEPS);
     }
@@ -56,7 +56,7 @@ record TimeGrid(long firstSecond, int coarseSteps, int stepSeconds, int steps) {
      * Rounds a step up to one in which day files have route series, or to a multiple of the
      * longest.
      */
-    static int summedStepFor(int stepSeconds) {
+    public static int summedStepFor(int stepSeconds) {
         int longest = SummedFacts.ROUTE_STEPS.getLast();
         return SummedFacts.ROUTE_STEPS.stream()
                 .filter(stored -> stored >= stepSeconds)
@@ -65,7 +65,7 @@ record TimeGrid(long firstSecond, int coarseSteps, int stepSeconds, int steps) {
     }
 
     /** Returns a grid of equal steps that covers the Unix seconds from start to end. */
-    static TimeGrid covering(long start, long end, int stepSeconds) {
+    public static TimeGrid covering(long start, long end, int stepSeconds) {
         long slice = (long) SLICE * stepSeconds;
         long first = Math.max(0, start) / slice * slice;
         return new TimeGrid(
@@ -73,7 +73,7 @@ record TimeGrid(long firstSecond, int coarseSteps, int stepSeconds, int steps) {
     }
 
     /** Returns a grid that covers the Unix seconds from start to end, and 26 hours before. */
-    static TimeGrid lookingBack(long start, long end, int stepSeconds) {
+    public static TimeGrid lookingBack(long start, long end, int stepSeconds) {
         // The fine steps begin at the end of a coarse one, and move only twice an hour.
         long unit = 6L * SLICE * stepSeconds;
         long fine = Math.max(0, start - (long) FINE_STEPS_BEFORE * stepSeconds) / unit * unit;
@@ -89,47 +89,47 @@ record TimeGrid(long firstSecond, int coarseSteps, int stepSeconds, int steps) {
     }
 
     /** Returns the Unix second at which the steps of {@link #stepSeconds} begin. */
-    long fineSecond() {
+    public long fineSecond() {
         return firstSecond + (long) coarseSteps * COARSE_SECONDS;
     }
 
-    boolean isCoarse(int step) {
+    public boolean isCoarse(int step) {
         return coarseSteps > 0 && step < coarseSteps;
     }
 
     /** Returns the Unix second at which a step begins. */
-    long second(int step) {
+    public long second(int step) {
         return fineSecond()
                 + (long) (step - coarseSteps) * (isCoarse(step) ? COARSE_SECONDS : stepSeconds);
     }
 
     /** Returns the seconds from the start of one step to the start of another. */
-    long seconds(int from, int to) {
+    public long seconds(int from, int to) {
         return second(to) - second(from);
     }
 
     /**
      * As {@link #seconds}, without coarse steps at the ends, which a fault may have barely touched.
      */
-    long certainSeconds(int from, int to) {
+    public long certainSeconds(int from, int to) {
         return Math.max(
                 0, seconds(isCoarse(from) ? from + 1 : from, isCoarse(to - 1) ? to - 1 : to));
     }
 
     /** Returns the step that contains a Unix second. The step may lie outside the grid. */
-    int stepOf(long second) {
+    public int stepOf(long second) {
         long since = second - fineSecond();
         int length = since < 0 && coarseSteps > 0 ? COARSE_SECONDS : stepSeconds;
         return coarseSteps + (int) Math.floorDiv(since, length);
     }
 
     /** Returns the step that contains the time so many seconds before the start of a step. */
-    int stepBefore(int step, long seconds) {
+    public int stepBefore(int step, long seconds) {
         return stepOf(second(step) - seconds);
     }
 
     /** Returns the length of {@link #USUAL} fine steps. */
-    long usualSeconds() {
+    public long usualSeconds() {
         return (long) USUAL * stepSeconds;
     }
 }

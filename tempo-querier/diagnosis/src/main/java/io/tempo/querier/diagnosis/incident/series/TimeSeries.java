@@ -5,7 +5,7 @@ package io.tempo.querier.diagnosis.incident.series;
  * prefix sums. So the requests of any range of steps, at or above any bucket, are found in constant
  * time. Immutable.
  */
-final class TimeSeries {
+public final class TimeSeries {
 
     private static final int REQUESTS = 0;
     private static final int STORED = 1;
@@ -92,7 +92,7 @@ final class TimeSeries {
      * Returns the totals of the requests from step {@code from} to before step {@code to}. Steps
      * outside this series count as empty.
      */
-    RequestSums between(int from, int to) {
+    public RequestSums between(int from, int to) {
         return between(from, to, 0);
     }
 
@@ -100,7 +100,7 @@ final class TimeSeries {
      * Returns the totals from step {@code from} to before step {@code to}, for the requests whose
      * duration is in {@code bucket} or a higher one.
      */
-    RequestSums between(int from, int to, int bucket) {
+    public RequestSums between(int from, int to, int bucket) {
         int start = position(from, bucket);
         int end = position(to, bucket);
         return sums[end + STORED] == sums[start + STORED]
@@ -113,7 +113,7 @@ final class TimeSeries {
     }
 
     /** Returns the number of stored requests from step {@code from} to before step {@code to}. */
-    double stored(int from, int to) {
+    public double stored(int from, int to) {
         return stored(from, to, 0);
     }
 
@@ -121,7 +121,7 @@ final class TimeSeries {
      * Returns the number of stored requests whose duration is in {@code bucket} or a higher one,
      * from step {@code from} to before step {@code to}.
      */
-    double stored(int from, int to, int bucket) {
+    public double stored(int from, int to, int bucket) {
         return sums[position(to, bucket) + STORED] - sums[position(from, bucket) + STORED];
     }
 
@@ -169,7 +169,7 @@ final class TimeSeries {
     }
 
     /** Returns the approximate heap size in bytes. */
-    long memoryBytes() {
+    public long memoryBytes() {
         return (long) Character.BYTES * rows.length + (long) Double.BYTES * sums.length;
     }
 }

@@ -1,0 +1,2 @@
+/** Encodes responses and errors, as JSON or protobuf. */
+package io.tempo.querier.api.response;

@@ -1,0 +1,16 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.tempo</groupId>
+    <artifactId>tempo-querier</artifactId>
+    <version>0.9.0</version>
+  </parent>
+  <artifactId>tempo-querier-diagnosis</artifactId>
+  <description>Errors, changes, incidents and the service map</description>
+
+  <dependencies>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier-engine</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier-engine</artifactId><type>test-jar</type><scope>test</scope></dependency>
+  </dependencies>
+</project>

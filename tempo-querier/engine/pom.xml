@@ -1,0 +1,24 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.tempo</groupId>
+    <artifactId>tempo-querier</artifactId>
+    <version>0.9.0</version>
+  </parent>
+  <artifactId>tempo-querier-engine</artifactId>
+  <description>Plans queries, and runs their jobs</description>
+
+  <dependencies>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-kafka</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-peers</artifactId></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-index</artifactId></dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin><groupId>io.github.ascopes</groupId><artifactId>protobuf-maven-plugin</artifactId></plugin>
+    </plugins>
+  </build>
+</project>
