@@ -305,11 +305,50 @@ public final class Distributor {
                 truncated = truncate(tenant, batch, limits.apply(tenant).maxAttributeBytes(), counts);
             }
             try {
-                return receipt(tenant, batch, sink.push(tenant, truncated), counts, noun);
+                return receipt(sink.push(tenant, truncated));
             } catch (IngestBackpressureException e) {
                 tenantLimit = e.tenantLimit();
                 throw new RequestException(Status.Code.UNAVAILABLE, e.getMessage(), e.retryAfter());
             }
+        }
+
+        /** Counts and logs the spans that were left out of a stored batch. */
+        private Receipt receipt(PushResult stored) {
+            List<SpanRejection> rejections = batch.rejections();
+            int rejected = batch.rejectedSpans() + stored.refusedSpans();
+            if (rejected == 0) {
+                return Receipt.ALL;
+            }
+            StringBuilder message = new StringBuilder();
+            for (SpanRejection r : rejections) {
+                discarded(r.spans(), r.reason().label(), r.example(), message);
+            }
+            if (!rejections.isEmpty()) {
+                counts.refusedInvalid(rejections.getFirst().example());
+            }
+            for (PushResult.Refusal r : stored.refusals()) {
+                discarded(r.spans(), r.reason(), r.message(), message);
+                counts.refused(r);
+                debugging.discarded(tenant, batch, r.indexes().stream(), r.reason());
+            }
+            return new Receipt(rejected, message.toString());
+        }
+
+        /** Logs discarded spans, and adds them to the message for the client. */
+        private void discarded(int count, String reason, String example, StringBuilder message) {
+            warnings.warn(
+                    List.of(tenant, reason, noun),
+                    "discarded {} {}s of tenant {}, reason {}: {}",
+                    count,
+                    noun,
+                    tenant,
+                    reason,
+                    example);
+            if (!message.isEmpty()) {
+                message.append("; ");
+            }
+            message.append(count).append(' ').append(noun).append(count == 1 ? "" : "s").append(" refused as ");
+            message.append(reason).append(": ").append(example);
         }
 
         /** No further attempt follows. */
@@ -346,29 +385,6 @@ public final class Distributor {
                 retry ? retryAfter : null);
     }
 
-    /** Counts and logs the spans that were left out of a stored batch. */
-    private Receipt receipt(
-            TenantId tenant, SpanBatch batch, PushResult stored, ServiceSpanCounts.Request counts, String noun) {
-        List<SpanRejection> rejections = batch.rejections();
-        int rejected = batch.rejectedSpans() + stored.refusedSpans();
-        if (rejected == 0) {
-            return Receipt.ALL;
-        }
-        StringBuilder message = new StringBuilder();
-        for (SpanRejection r : rejections) {
-            discarded(tenant, r.spans(), noun, r.reason().label(), r.example(), message);
-        }
-        if (!rejections.isEmpty()) {
-            counts.refusedInvalid(rejections.getFirst().example());
-        }
-        for (PushResult.Refusal r : stored.refusals()) {
-            discarded(tenant, r.spans(), noun, r.reason(), r.message(), message);
-            counts.refused(r);
-            debugging.discarded(tenant, batch, r.indexes().stream(), r.reason());
-        }
-        return new Receipt(rejected, message.toString());
-    }
-
     private SpanBatch truncate(
             TenantId tenant, SpanBatch batch, int maxBytes, ServiceSpanCounts.Request counts) {
         return AttributeTruncation.apply(
@@ -388,23 +404,5 @@ public final class Distributor {
                             cut.bytes(),
                             maxBytes);
                 });
-    }
-
-    /** Logs discarded spans, and adds them to the message for the client. */
-    private void discarded(
-            TenantId tenant, int spans, String noun, String reason, String example, StringBuilder message) {
-        warnings.warn(
-                List.of(tenant, reason, noun),
-                "discarded {} {}s of tenant {}, reason {}: {}",
-                spans,
-                noun,
-                tenant,
-                reason,
-                example);
-        if (!message.isEmpty()) {
-            message.append("; ");
-        }
-        message.append(spans).append(' ').append(noun).append(spans == 1 ? "" : "s").append(" refused as ");
-        message.append(reason).append(": ").append(example);
     }
 }

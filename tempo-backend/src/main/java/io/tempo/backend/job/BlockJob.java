@@ -2,8 +2,12 @@ package io.tempo.backend.job;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.tasks.RateLimitedLogger;
+
+import org.slf4j.LoggerFactory;
 
 import java.time.LocalDate;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
@@ -28,6 +32,9 @@ public record BlockJob(
      * Keeps a job at about 20 MB. At a million spans per second these are two days on each side.
      */
     static final int MAX_OTHERS = 20_000;
+
+    private static final RateLimitedLogger WARNINGS =
+            new RateLimitedLogger(LoggerFactory.getLogger(BlockJob.class));
 
     /** The work that a job does on its inputs. */
     public sealed interface Operation {}
@@ -74,14 +81,25 @@ public record BlockJob(
         List<UUID> own = inputs.stream().map(BlockMeta::blockId).toList();
         long start = inputs.stream().mapToLong(BlockMeta::startNanos).min().orElseThrow();
         long end = inputs.stream().mapToLong(BlockMeta::endNanos).max().orElseThrow();
-        return all.stream()
-                .filter(other -> !own.contains(other.blockId()))
-                .sorted(
-                        Comparator.comparingDouble(
-                                other ->
-                                        Math.max(
-                                                (double) other.startNanos() - end,
-                                                (double) start - other.endNanos())))
+        List<BlockMeta> others = new ArrayList<>(all);
+        others.removeIf(other -> own.contains(other.blockId()));
+        if (others.size() > MAX_OTHERS) {
+            others.sort(
+                    Comparator.comparingDouble(
+                            other ->
+                                    Math.max(
+                                            (double) other.startNanos() - end,
+                                            (double) start - other.endNanos())));
+            String tenant = inputs.getFirst().tenantId();
+            WARNINGS.warn(
+                    tenant,
+                    "tenant {} has {} blocks; redaction and trace retention join a trace only with"
+                        + " its fragments in the {} that are nearest in time",
+                    tenant,
+                    all.size(),
+                    MAX_OTHERS);
+        }
+        return others.stream()
                 .limit(MAX_OTHERS)
                 .map(other -> other.withReplaces(List.of()))
                 .toList();

@@ -116,7 +116,7 @@ class BackendWorkerTest {
     }
 
     @Test
-    void theIndexOfALargeMergedBlockHasAnExcerptOfItsSplitTraces() throws IOException {
+    void theIndexOfALargeMergedBlockHasCopiesOfItsSplitTraces() throws IOException {
         Random random = new Random(1);
         Instant old = world.clock.instant().minus(Duration.ofHours(3));
         for (int block = 0; block < 2; block++) {

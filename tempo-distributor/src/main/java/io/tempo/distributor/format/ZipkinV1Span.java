@@ -197,12 +197,12 @@ final class ZipkinV1Span {
         if (tags.get("error").getBoolValue() || tags.get("error").getStringValue().equals("true")) {
             tags.remove("error");
         }
-        Long countTable = tags.integer("census.status_code");
+        Long censusCode = tags.integer("census.status_code");
         Long http = tags.integer("http.status_code");
-        if (countTable != null) {
+        if (censusCode != null) {
             tags.remove("census.status_code");
             status.setCode(
-                    countTable == 0
+                    censusCode == 0
                             ? Status.StatusCode.STATUS_CODE_OK
                             : Status.StatusCode.STATUS_CODE_ERROR);
         } else if (tags.has("otel.status_code")) {

@@ -64,7 +64,7 @@ final class BlockFacts implements FactSource {
         Object key = List.of(rowGroup, what);
         ColumnCache.Kind kind =
                 type == CountTable.class || type == RouteSeries.class
-                        ? ColumnCache.Kind.CENSUS
+                        ? ColumnCache.Kind.FACTS
                         : ColumnCache.Kind.TRACE_ROWS;
         return SharedWork.inTurn(
                 List.of(block.meta().identity(), key),

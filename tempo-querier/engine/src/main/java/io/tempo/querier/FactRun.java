@@ -14,7 +14,6 @@ import io.tempo.querier.facts.FindSpansWithoutFacts;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.job.Answer;
-import io.tempo.querier.job.FactTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 
@@ -64,15 +63,14 @@ final class FactRun {
 
     /** Answers a task; {@code visits} gives it the sources of its job. */
     static JobResult of(
-            Job job,
-            FactTask task,
+            Job.Facts job,
             JobResources resources,
             ScanScheduler scheduler,
             Consumer<FactRun> visits) {
         long salt = FactSource.saltOf(job.tenant());
         Context context =
                 new Context(resources, scheduler, salt, new SearchStats(), new HashMap<>());
-        FactRun run = new FactRun(task.question(), context);
+        FactRun run = new FactRun(job.task().question(), context);
         visits.accept(run);
         return new JobResult(
                 new Answer.Rows(run.answer.build()),

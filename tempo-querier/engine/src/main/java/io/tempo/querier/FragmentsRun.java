@@ -90,7 +90,7 @@ final class FragmentsRun {
         }
     }
 
-    JobResult ofRecent(TenantId tenant, Task.OfParts<?> task, List<RecentPart> parts) {
+    JobResult ofRecent(TenantId tenant, Task.OfRecent<?> task, List<RecentPart> parts) {
         job.begin(MemoryCategory.LOOKUP, 0);
         return result(
                 switch (task) {
@@ -103,9 +103,6 @@ final class FragmentsRun {
                                             .reduce(Bounds::union),
                                     list.withRanges() ? ranges(tenant, parts) : List.of());
                     case Task.ReadRecent read -> spans(parts, read.ids());
-                    case Task.FindSplit _ ->
-                            throw new IllegalArgumentException(
-                                    "only queriers search for split traces");
                 });
     }
 

@@ -44,7 +44,8 @@ final class JoinRun {
         List<UUID> sections = new ArrayList<>();
         for (int i = 0; i < sources.size(); i++) {
             SourceSlice source = sources.get(i);
-            for (JobResult result : read(new Job(source.tenant(), task, source.source()), reader)) {
+            for (JobResult result :
+                    read(new Job.Facts(source.tenant(), task, source.source()), reader)) {
                 resources.keep(
                         reducer.add(
                                 i,

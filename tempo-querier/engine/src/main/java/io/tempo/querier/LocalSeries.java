@@ -15,6 +15,7 @@ import io.tempo.querier.job.CachedResult;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.TaskKey;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,7 +36,7 @@ final class LocalSeries {
 
     private final Cache<Key, CachedResult> results;
 
-    private record Key(BlockIdentity block, Object question) {}
+    private record Key(BlockIdentity block, TaskKey question) {}
 
     LocalSeries(MemoryPool pool) {
         results =

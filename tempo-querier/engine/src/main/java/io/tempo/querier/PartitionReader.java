@@ -125,22 +125,21 @@ public final class PartitionReader {
     }
 
     private JobResult run(Job job, PartitionViews views, JobResources control) {
-        return switch (job.task()) {
-            case SearchTask search -> {
+        return switch (job) {
+            case Job.Scan(_, SearchTask search, _, _) -> {
                 JobResult result = search(job, search, views, control);
                 List<TraceMatch> found = ((Answer.Traces) result.answer()).traces();
                 yield new JobResult(
                         new Answer.Traces(found, views.moment(), List.of()), result.work());
             }
-            case Task.OfTables<?> tables -> visit(job, tables, views.parts(), views, control);
-            case FactTask rows -> {
-                Function<LivePart, List<SegmentSlice>> pieces = live -> live.pieces(rows.queryStartNanos(), views.completeNanos());
-                yield FactRun.of(job, rows, control, scheduler, run -> views.parts().forEach(part -> run.visit(part, pieces)));
+            case Job.Scan scan -> visit(job, scan.task(), views.parts(), views, control);
+            case Job.Facts facts -> {
+                Function<LivePart, List<SegmentSlice>> pieces = live -> live.pieces(facts.task().queryStartNanos(), views.completeNanos());
+                yield FactRun.of(facts, control, scheduler, run -> views.parts().forEach(part -> run.visit(part, pieces)));
             }
-            case JoinTask _ -> throw new IllegalArgumentException("only queriers join split traces");
-            case Task.OfParts<?> parts -> new FragmentsRun(control, new ReadErrors()).ofRecent(job.tenant(), parts, views.parts());
-            case IndexTask<?> _ -> throw new IllegalArgumentException("an index job reads no recent data");
-            case Task.OfTraces<?> traces ->
+            case Job.Recent asked -> new FragmentsRun(control, new ReadErrors()).ofRecent(job.tenant(), asked.task(), views.parts());
+            case Job.Join _, Job.Index _, Job.FindSplit _ -> throw new AssertionError("their scopes are no partitions");
+            case Job.Lookup(_, Task.OfTraces<?> traces, _) ->
                     TraceRun.of(
                             traces, control, scheduler, run -> views.parts().forEach(run::visit));
         };

@@ -10,13 +10,10 @@ import io.tempo.core.split.FragmentSource;
 import io.tempo.core.split.TraceBatches;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.querier.index.IndexRun;
-import io.tempo.querier.job.FactTask;
-import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
-import io.tempo.querier.job.JoinTask;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SourceSlice;
@@ -70,25 +67,25 @@ public final class Querier implements JobRunner {
     }
 
     private JobResult runHere(Job job, JobResources running) {
-        return switch (job.task()) {
-            case Task.OfTables<?> task ->
+        return switch (job) {
+            case Job.Scan scan ->
                     TableRun.of(
-                            task,
-                            job.subset(),
+                            scan.task(),
+                            scan.subset(),
                             running,
                             scheduler,
-                            run -> visit(run, job, running));
-            case FactTask task -> FactRun.of(job, task, running, scheduler, run -> visit(run, job.scope()));
-            case JoinTask task when job.scope() instanceof Scope.Shares all ->
+                            run -> visit(run, scan, running));
+            case Job.Facts facts -> FactRun.of(facts, running, scheduler, run -> visit(run, facts.scope()));
+            case Job.Join join ->
                     JoinRun.of(
-                            task.query(),
-                            task.queryStartNanos(),
-                            all.shares(),
+                            join.task().query(),
+                            join.task().queryStartNanos(),
+                            join.scope().shares(),
                             running,
                             one -> one.scope() instanceof Scope.Partitions ? partitions.run(one, running) : runHere(one, running));
-            case IndexTask<?> _ ->
-                    IndexRun.run(job, indexes, running.account().orElseThrow(), scheduler.maxHeadBytes(), running::checkCancelled);
-            case Task.FindSplit task when job.scope() instanceof Scope.Shares all -> {
+            case Job.Index index ->
+                    IndexRun.run(index, indexes, running.account().orElseThrow(), scheduler.maxHeadBytes(), running::checkCancelled);
+            case Job.FindSplit(_, Task.FindSplit task, Scope.Shares all) -> {
                 ReadErrors unreadable = new ReadErrors();
                 FragmentsRun run = new FragmentsRun(running, unreadable);
                 List<FragmentSource> places =
@@ -97,18 +94,17 @@ public final class Querier implements JobRunner {
                         ? run.findFragments(places, Lists.transform(all.shares(), SourceSlice::traces))
                         : run.findSplit(task, places);
             }
-            case Task.OfTraces<?> task when job.scope() instanceof Scope.Places places ->
+            case Job.Lookup(_, Task.OfTraces<?> task, Scope.Places places) ->
                     TraceRun.of(task, running, scheduler, run -> visit(run, places));
-            case Task.OfParts<?> _, Task.OfTraces<?> _, JoinTask _ ->
-                    throw new IllegalArgumentException(job.task() + " does not fit its scope");
+            case Job.Lookup(_, _, Scope.Partitions _), Job.Recent _ -> partitions.run(job, running);
         };
     }
 
     private List<TraceBatches.Share> shares(
-            Job job, Scope.Shares all, JobControl control, ReadErrors unreadable) {
+            Job.Scan job, Scope.Shares all, JobControl control, ReadErrors unreadable) {
         // A search of one block reads the few traces of a list, which a copy file seldom has.
         boolean usesCopyFiles =
-                ((Task.OfTables<?>) job.task()).usesIndex()
+                job.task().usesIndex()
                         && !(job.task() instanceof SearchTask && all.isOneBlock());
         Semaphore copyFileBytes = new Semaphore(scheduler.maxCopyFileBytes());
         List<TraceBatches.Share> shares = new ArrayList<>();
@@ -133,13 +129,11 @@ public final class Querier implements JobRunner {
             case Scope.Live live -> FragmentSource.of(live.part());
             case Scope.LocalBlock local -> FragmentSource.of(local.part());
             case Scope.StoredBlock stored -> FragmentSource.of(store, stored.meta());
-            case Scope.Partitions _ -> new RemoteFragmentSource(share, range, partitions, control, unreadable);
-            case Scope.Places _, Scope.Shares _ ->
-                    throw new IllegalArgumentException("expected one place, got several");
+            case Scope.Partitions scope -> new RemoteFragmentSource(share.tenant(), scope, share.times(), range, partitions, control, unreadable);
         };
     }
 
-    private void visit(TableRun run, Job job, JobControl control) {
+    private void visit(TableRun run, Job.Scan job, JobControl control) {
         switch (job.scope()) {
             case Scope.Shares all when all.isOneBlock() ->
                     run.visit(shares(job, all, control, run.unreadable()).getFirst());
@@ -159,13 +153,12 @@ public final class Querier implements JobRunner {
         }
     }
 
-    private void visit(FactRun run, Scope scope) {
+    private void visit(FactRun run, Scope.Source scope) {
         switch (scope) {
             case Scope.Live live -> run.visit(live.part());
             case Scope.LocalBlock local -> run.visit(local.part(), local.fromRowGroup(), local.toRowGroup());
             case Scope.StoredBlock stored -> run.visit(store, index(stored), stored.fromRowGroup(), stored.toRowGroup());
-            case Scope.Partitions _, Scope.Places _, Scope.Shares _ ->
-                    throw new IllegalArgumentException("a question about rows needs one place");
+            case Scope.Partitions recent -> throw new IllegalStateException("only live-stores have " + recent.name());
         }
     }
 

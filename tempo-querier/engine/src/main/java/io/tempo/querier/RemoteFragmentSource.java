@@ -4,16 +4,17 @@ import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.HashRange;
+import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.split.FragmentSource;
 import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
-import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.job.SplitJobException;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceColumns;
@@ -30,16 +31,14 @@ import java.util.Optional;
  * @param unreadable takes what they could not read
  */
 record RemoteFragmentSource(
-        SourceSlice share,
+        TenantId tenant,
+        Scope.Partitions partitions,
+        Bounds times,
         HashRange range,
         JobRunner liveStores,
         JobControl control,
         ReadErrors unreadable)
         implements FragmentSource {
-    @Override
-    public Bounds times() {
-        return share.times();
-    }
 
     @Override
     public TraceIds ids(int run) {
@@ -62,8 +61,8 @@ record RemoteFragmentSource(
         return Optional.of(tables);
     }
 
-    private <A extends Answer> List<A> ask(Task<A> task) {
-        PlannedJob all = PlannedJob.of((Scope.Partitions) share.source(), share.tenant(), task);
+    private <A extends Answer> List<A> ask(Task.OfRecent<A> task) {
+        PlannedJob all = PlannedJob.of(new Job.Recent(tenant, task, partitions));
         try {
             return List.of(task.answerOf(run(all)));
         } catch (SplitJobException moved) {

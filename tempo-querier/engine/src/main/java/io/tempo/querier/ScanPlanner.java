@@ -186,7 +186,8 @@ final class ScanPlanner {
                 traces.isEmpty() ? List.<TraceCopyFile>of() : index.copyFiles(job)) {
             if (copyFile.rowGroup() == rowGroup
                     && traces.stream().allMatch(row -> copyFile.positionOf(row) >= 0)) {
-                return Optional.of(new Copied(copyFile, traces, step + ", read from the excerpt"));
+                return Optional.of(
+                        new Copied(copyFile, traces, step + ", read from the trace copies"));
             }
         }
         return areFew(traces, table) ? Optional.of(new Few(traces, step)) : Optional.empty();

@@ -9,8 +9,8 @@ import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.Task;
+import io.tempo.querier.job.TaskKey;
 
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
@@ -39,7 +39,7 @@ public final class ScanScheduler {
     private final long partBytes;
 
     /** Of queries of other processes, while they have jobs here. */
-    private final Map<Object, SharedAccount> accounts = new ConcurrentHashMap<>();
+    private final Map<TaskKey, SharedAccount> accounts = new ConcurrentHashMap<>();
 
     private record SharedAccount(QueryAccount account, int jobs) {}
 
@@ -102,7 +102,7 @@ public final class ScanScheduler {
         if (local.isPresent()) {
             return run(local.get(), control, work);
         }
-        Object query = queryOf(job);
+        TaskKey query = queryOf(job);
         QueryAccount account = accounts.compute(query, (_, known) -> join(known, job)).account;
         try {
             return run(account, control, work);
@@ -132,10 +132,10 @@ public final class ScanScheduler {
     }
 
     /** Messages carry no id of their query, but its jobs all ask the same. */
-    private static Object queryOf(Job job) {
-        return job.task() instanceof Task.OfTables<?> task
-                ? List.of(job.tenant(), task.key(), task.startNanos(), task.endNanos())
-                : new Object();
+    private static TaskKey queryOf(Job job) {
+        return job instanceof Job.Scan(_, Task.OfTables<?> task, _, _)
+                ? TaskKey.of(job.tenant(), task.key(), task.startNanos(), task.endNanos())
+                : TaskKey.of(new Object());
     }
 
     private SharedAccount join(SharedAccount known, Job job) {

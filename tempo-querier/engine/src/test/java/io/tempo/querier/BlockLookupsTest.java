@@ -44,14 +44,15 @@ final class BlockLookupsTest {
 
     private JobResult find(boolean inParallel) {
         BlockStore store = new BlockStore(objects, 1 << 24, 1 << 24, new ColumnCache(1 << 24));
-        Scope all = new Scope.Places(List.of(), kit.blocks.blocks(TenantId.SINGLE_TENANT).live());
+        Scope.Places all =
+                new Scope.Places(List.of(), kit.blocks.blocks(TenantId.SINGLE_TENANT).live());
         return new Querier(
                         store,
                         Querier.NO_PARTITIONS,
                         TestQueriers.scheduler(),
                         kit.indexes,
                         inParallel)
-                .run(new Job(TenantId.SINGLE_TENANT, task, all), new PatientControl());
+                .run(new Job.Lookup(TenantId.SINGLE_TENANT, task, all), new PatientControl());
     }
 
     @Test

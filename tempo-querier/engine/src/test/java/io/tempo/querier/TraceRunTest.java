@@ -57,7 +57,7 @@ final class TraceRunTest {
         return (Answer.Spans)
                 new Querier(kit.store, Querier.NO_PARTITIONS, scheduler, kit.indexes, false)
                         .run(
-                                new Job(
+                                new Job.Lookup(
                                         TenantId.SINGLE_TENANT,
                                         new Task.ReadTrace(TRACE, SpanFilter.ALL, begin, maxBytes),
                                         new Scope.Places(List.of(), blocks)),

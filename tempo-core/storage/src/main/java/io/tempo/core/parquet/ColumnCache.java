@@ -46,7 +46,7 @@ public final class ColumnCache {
         /** The rows that pages count, and the traces that their filters find. */
         TRACE_ROWS("parquet-trace-rows", 1),
         /** The sums of the rows of a block. */
-        CENSUS("parquet-census", 1),
+        FACTS("parquet-census", 1),
         /** The traces of a row group that have one text, which each request of a page looks for. */
         TRACES_WITH_TEXT("parquet-traces-with-text", 1),
 

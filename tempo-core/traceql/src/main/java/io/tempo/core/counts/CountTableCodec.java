@@ -56,7 +56,7 @@ final class CountTableCodec {
         try {
             return new CountSpec(start, end, step, kinds);
         } catch (IllegalArgumentException e) {
-            throw new IOException("invalid census: " + e.getMessage(), e);
+            throw new IOException("invalid count table: " + e.getMessage(), e);
         }
     }
 
@@ -87,7 +87,7 @@ final class CountTableCodec {
         int number = in.readUInt32();
         if (number < 0 || number >= values.length) {
             throw new IOException(
-                    "expected a number below %d in a census, got %d"
+                    "expected a number below %d in a count table, got %d"
                             .formatted(values.length, number));
         }
         return values[number];

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
-/** The bytes of a census, and the sum of those of several places. */
+/** The bytes of a count table, and the sum of several tables. */
 class CountTableProperties {
 
     private static final CountSpec PLAN = CountSpec.ofAllTimes();
@@ -57,7 +57,7 @@ class CountTableProperties {
     }
 
     @Property(tries = 50)
-    void aCensusIsReadAsItWasWritten(@ForAll long seed) throws IOException {
+    void aCountTableIsReadAsItWasWritten(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
         CountTable written = countTable(random, 1 + random.nextInt(300));
         byte[] bytes = written.toBytes();

@@ -1,7 +1,9 @@
 package io.tempo.querier.api;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.HttpStatus;
 
+import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.querier.api.request.ApiException;
 import io.tempo.querier.api.request.MetricsParameters;
@@ -25,13 +27,17 @@ import io.tempo.querier.diagnosis.requests.SamplingReport;
 import io.tempo.querier.diagnosis.requests.SettledReport;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.frontend.context.Caller;
+import io.tempo.querier.frontend.context.Explanation;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryContext.Operation;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.time.Instant;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * {@code /api/requests}, {@code /api/incidents}, {@code /api/errors}, {@code /api/changes}, {@code
@@ -45,8 +51,20 @@ final class DiagnosisApi {
 
     private final ApiContext api;
 
+    private final Optional<Consumer<ObjectNode>> reports;
+
     DiagnosisApi(ApiContext api) {
+        this(api, Optional.empty());
+    }
+
+    private DiagnosisApi(ApiContext api, Optional<Consumer<ObjectNode>> reports) {
         this.api = api;
+        this.reports = reports;
+    }
+
+    /** Returns this API for a request that also wants a {@link QueryReport}. */
+    DiagnosisApi explainingTo(Consumer<ObjectNode> report) {
+        return new DiagnosisApi(api, Optional.of(report));
     }
 
     SettledReport settled(Parameters parameters, Caller caller)
@@ -240,18 +258,34 @@ final class DiagnosisApi {
             Parameters parameters, Caller caller, DiagnosisFilter selection, Answering<T> answering)
             throws ApiException, InterruptedException {
         boolean shared = parameters.bool("shared", false);
-        QueryContext context = api.query(caller, Operation.SEARCH, selection.query());
+        Optional<QueryReport> report =
+                reports.map(
+                        _ ->
+                                new QueryReport(
+                                        selection.nanos().min(), selection.nanos().max(), false));
+        QueryContext context =
+                api.query(
+                        caller,
+                        Operation.SEARCH,
+                        selection.query(),
+                        report.isPresent() ? report.get() : Explanation.NONE);
         Instant now = api.clock().instant();
-        return api.frontend()
-                .diagnose(
-                        context,
-                        queries ->
-                                answering.answer(
-                                        new DiagnosisSession(
-                                                queries,
-                                                now,
-                                                DiagnosisSession.Limits.DEFAULT,
-                                                shared)));
+        T answer =
+                api.frontend()
+                        .diagnose(
+                                context,
+                                queries ->
+                                        answering.answer(
+                                                new DiagnosisSession(
+                                                        queries, now, ReadBudget.DEFAULT, shared)));
+        report.ifPresent(
+                ended ->
+                        reports.orElseThrow()
+                                .accept(
+                                        ended.toJson(
+                                                QueryOutline.of(TraceQl.parse(selection.query())),
+                                                List.of())));
+        return answer;
     }
 
     /** Query and time range are read and limited as those of a search. */

@@ -1,5 +1,6 @@
 package io.tempo.querier.api;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.Message;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.encoding.StreamEncoderFactory;
@@ -11,6 +12,7 @@ import com.linecorp.armeria.server.grpc.GrpcServiceBuilder;
 
 import io.grpc.ServerServiceDefinition;
 import io.tempo.core.config.QueryFrontendConfig;
+import io.tempo.core.json.Json;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.OwnLengthLimit;
@@ -121,16 +123,16 @@ public final class QueryApi implements AutoCloseable {
         add(server, api + "/v2/traces/{traceID}/cause", causes::ofStored);
         add(server, api + "/v2/traces/{traceID}/outline", traces::outline, List.of(new FastGzip()));
         add(server, api + "/search", search::search);
-        add(server, api + "/errors", page(diagnosis::errors));
-        add(server, api + "/errors/{group}", page(diagnosis::impact));
-        add(server, api + "/changes", page(diagnosis::changes));
-        add(server, api + "/changes/attributes", page(diagnosis::changedAttributes));
-        add(server, api + "/sampling", page(diagnosis::sampling));
-        add(server, api + "/settled", page(diagnosis::settled));
-        add(server, api + "/requests", page(diagnosis::requests));
-        add(server, api + "/incidents", page(diagnosis::incidents));
-        add(server, api + "/incidents/{id}", page(diagnosis::incident));
-        add(server, api + "/map", page(diagnosis::map));
+        add(server, api + "/errors", page(DiagnosisApi::errors));
+        add(server, api + "/errors/{group}", page(DiagnosisApi::impact));
+        add(server, api + "/changes", page(DiagnosisApi::changes));
+        add(server, api + "/changes/attributes", page(DiagnosisApi::changedAttributes));
+        add(server, api + "/sampling", page(DiagnosisApi::sampling));
+        add(server, api + "/settled", page(DiagnosisApi::settled));
+        add(server, api + "/requests", page(DiagnosisApi::requests));
+        add(server, api + "/incidents", page(DiagnosisApi::incidents));
+        add(server, api + "/incidents/{id}", page(DiagnosisApi::incident));
+        add(server, api + "/map", page(DiagnosisApi::map));
         add(server, api + "/query/explain", explain::explain);
         add(server, api + "/query/interpret", text::interpret);
         add(server, api + "/query/suggest", text::suggest);
@@ -162,13 +164,19 @@ public final class QueryApi implements AutoCloseable {
 
     /** Makes what a page of the web UI shows. */
     private interface Report {
-        Record of(Parameters parameters, Caller caller) throws ApiException, InterruptedException;
+        Record of(DiagnosisApi api, Parameters parameters, Caller caller) throws ApiException, InterruptedException;
     }
 
-    private static ApiHandler.Endpoint page(Report report) {
-        return call ->
-                ResponseFormat.json(
-                        JsonTrees.of(report.of(call.parameters(), call.caller())), List.of());
+    private ApiHandler.Endpoint page(Report report) {
+        return call -> {
+            ObjectNode explained = Json.MAPPER.createObjectNode();
+            DiagnosisApi api =
+                    call.parameters().bool(Explained.PARAMETER, false)
+                            ? diagnosis.explainingTo(plan -> explained.set(Explained.PARAMETER, plan))
+                            : diagnosis;
+            ObjectNode response = JsonTrees.of(report.of(api, call.parameters(), call.caller()));
+            return ResponseFormat.json(response.setAll(explained), List.of());
+        };
     }
 
     private static <M extends Message> ApiHandler.Endpoint whole(ApiQuery<M> question) {

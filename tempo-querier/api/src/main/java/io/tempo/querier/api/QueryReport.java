@@ -14,13 +14,16 @@ import io.tempo.querier.frontend.index.IndexUse;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
+import io.tempo.querier.plan.ReadPlan;
 import io.tempo.querier.sources.Sources;
 
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -41,6 +44,8 @@ final class QueryReport implements Explanation {
     private final long endNanos;
     private final Map<String, SourceJobs> bySource = new LinkedHashMap<>();
     private SourceJobs others = new SourceJobs("all others", "");
+    private final boolean readsOnlyWindow;
+    private final Set<ObjectNode> reads = new LinkedHashSet<>();
     private ObjectNode sources;
     private Optional<IndexUse> indexUse = Optional.empty();
     private QueryWork work;
@@ -109,6 +114,12 @@ final class QueryReport implements Explanation {
      * @param endNanos last nanosecond
      */
     QueryReport(long startNanos, long endNanos) {
+        this(startNanos, endNanos, true);
+    }
+
+    /** Likewise. The diagnosis also reads baselines, so its window leaves out no data. */
+    QueryReport(long startNanos, long endNanos, boolean readsOnlyWindow) {
+        this.readsOnlyWindow = readsOnlyWindow;
         this.startNanos = startNanos;
         this.endNanos = endNanos;
         this.sources = describe(List.of());
@@ -117,6 +128,7 @@ final class QueryReport implements Explanation {
     @Override
     public synchronized void opened(List<Sources> opened) {
         sources = describe(opened);
+        reads.clear();
         bySource.clear();
         others = new SourceJobs(others.name, others.kind);
     }
@@ -130,7 +142,7 @@ final class QueryReport implements Explanation {
         List<Extent> outside =
                 all.stream()
                         .flatMap(QueryReport::extents)
-                        .filter(data -> data.start > endNanos || data.end < startNanos)
+                        .filter(data -> readsOnlyWindow && (data.start > endNanos || data.end < startNanos))
                         .toList();
         List<LeftOut> leftOut = outside.stream().limit(MAX_SOURCES).map(this::leftOut).toList();
 
@@ -175,6 +187,13 @@ final class QueryReport implements Explanation {
     @Override
     public synchronized void indexed(IndexUse use) {
         indexUse = Optional.of(use);
+    }
+
+    @Override
+    public synchronized void planned(ReadPlan plan) {
+        if (reads.size() < MAX_SOURCES) {
+            reads.add(PlanJson.of(plan));
+        }
     }
 
     @Override
@@ -236,6 +255,7 @@ final class QueryReport implements Explanation {
         outline.stages().forEach(plan.putArray("stages")::add);
         outline.conditions().forEach(plan.putArray("conditions")::add);
         settings.forEach(plan.putArray("settings")::add);
+        plan.putArray("reads").addAll(reads);
         root.putObject("window").put("start", time(startNanos)).put("end", time(endNanos));
         root.set("sources", sources);
         indexUse.ifPresent(use -> writeIndex(root.putObject("index"), use));

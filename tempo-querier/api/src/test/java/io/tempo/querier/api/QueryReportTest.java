@@ -115,7 +115,7 @@ final class QueryReportTest {
             for (int rowGroup = 0; rowGroup < 3; rowGroup++) {
                 PlannedJob job =
                         new PlannedJob(
-                                new Job(
+                                new Job.Scan(
                                         TenantId.SINGLE_TENANT,
                                         FrontendKit.search("{ }", 1),
                                         new Scope.StoredBlock(meta, rowGroup, rowGroup + 1)),

@@ -14,8 +14,11 @@ import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.plan.FactRequest;
+import io.tempo.querier.plan.SampleLimit;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
@@ -183,9 +186,22 @@ public record DiagnosisFilter(String query, long startSeconds, long endSeconds) 
      * Returns a condition that indexes can test, so that blocks can be skipped. Every trace that
      * the query matches has spans in at least one block that meets the condition.
      */
-    public IndexPredicate ofSomeFragment() {
+    private IndexPredicate ofSomeFragment() {
         String filter = isDecidedByFragments() ? query : ofFragments().getFirst();
         return IndexPredicates.of(TraceQl.parseAndValidate(filter));
+    }
+
+    /** Returns all traces of the time range, without a margin. */
+    public ReadWindow window() {
+        return ReadWindow.of(startSeconds, endSeconds);
+    }
+
+    /** Returns the request to read the facts of these traces. */
+    public FactRequest request(SampleLimit limit) {
+        return isEverything()
+                ? new FactRequest(window(), Optional.empty(), false, limit)
+                : new FactRequest(
+                        window(), Optional.of(ofSomeFragment()), !isDecidedByFragments(), limit);
     }
 
     /** Returns the first and the last nanosecond of the time range. */

@@ -2,6 +2,7 @@ package io.tempo.querier.diagnosis;
 
 import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.facts.ErrorTally;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.time.Duration;
 import java.time.Instant;

@@ -4,6 +4,7 @@ import io.tempo.core.cause.Outcome;
 import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
+import io.tempo.core.split.SourceId;
 import io.tempo.core.tempopb.TraceCall;
 
 import java.util.List;
@@ -16,7 +17,7 @@ import java.util.List;
  * @param key a hash of the trace's id and tenant, by which later queries find the trace again
  * @param sources the keys of the blocks, or of the recent data, that hold its spans
  */
-public record WeightedTrace(TraceMatch trace, double weight, long key, List<Object> sources) {
+public record WeightedTrace(TraceMatch trace, double weight, long key, List<SourceId> sources) {
     /** Returns the trace id. */
     public TraceId id() {
         return trace.traceId();

@@ -56,6 +56,8 @@ import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.Task;
+import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.plan.TestBudgets;
 import io.tempo.querier.remote.MemoryPart;
 import io.tempo.querier.remote.Wire;
 import io.tempo.querier.sources.RecentSource;
@@ -255,7 +257,7 @@ final class HashRangesTest {
     private static Object diagnose(
             DiagnosisQueries queries, String filter, Map<String, Object> answers)
             throws InterruptedException {
-        DiagnosisSession.Limits limits = new DiagnosisSession.Limits(1_000_000, 10_000, 2_000, 100);
+        ReadBudget limits = TestBudgets.of(1_000_000, 10_000, 2_000, 100);
         DiagnosisSession session =
                 new DiagnosisSession(queries, Instant.ofEpochSecond(START + 7200), limits, false);
         DiagnosisFilter all = DiagnosisFilter.of(filter, START, START + SECONDS);

@@ -12,7 +12,7 @@ import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.requests.RequestReport;
 import io.tempo.querier.diagnosis.requests.Requests;
-import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.plan.TestBudgets;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -53,7 +53,7 @@ class LargeRangeTest {
     }
 
     private static SpanSource sampled() {
-        return SOURCE.within(new DiagnosisSession.Limits(15_000, 10_000, 2_000));
+        return SOURCE.within(TestBudgets.of(15_000, 10_000, 2_000));
     }
 
     @Test
@@ -97,7 +97,7 @@ class LargeRangeTest {
         DiagnosisFilter related = ALL.withQuery("{ span.plan = `gold` } >> { name = `check` }");
 
         RequestReport requests =
-                SOURCE.within(new DiagnosisSession.Limits(Long.MAX_VALUE, 500, 2_000))
+                SOURCE.within(TestBudgets.of(Long.MAX_VALUE, 500, 2_000))
                         .ask(traces -> Requests.count(traces, related, 10));
 
         assertThat(requests.estimated()).contains("requests");

@@ -18,7 +18,7 @@ import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.incident.IncidentReport;
 import io.tempo.querier.diagnosis.incident.Incidents;
 import io.tempo.querier.diagnosis.requests.Requests;
-import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.plan.TestBudgets;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -102,7 +102,7 @@ class LoggedExceptionsTest {
                 new SpanSource()
                         .add(1000, REQUESTS, root)
                         .inBlocks(LoggedExceptionsTest::apart)
-                        .within(new DiagnosisSession.Limits(1_000_000, 100, 0));
+                        .within(TestBudgets.of(1_000_000, 100, 0));
 
         assertThat(onlyGroup(source, expected).estimated()).isTrue();
     }

@@ -18,6 +18,8 @@ import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.IndexKit;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.TraceColumns;
+import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.plan.TestBudgets;
 import io.tempo.querier.remote.Wire;
 
 import java.io.IOException;
@@ -45,7 +47,7 @@ final class LongRangeKit {
     static final DiagnosisFilter GOLD = ALL.withQuery("{ span.plan = `gold` }");
 
     /** With these limits, the blocks count as large. */
-    static final DiagnosisSession.Limits BUSY = new DiagnosisSession.Limits(1_000, 10_000, 2_000);
+    static final ReadBudget BUSY = TestBudgets.of(1_000, 10_000, 2_000);
 
     private static final long SECOND = 1_000_000_000;
 
@@ -165,12 +167,12 @@ final class LongRangeKit {
     /** Asks a server with empty caches that reads all blocks. */
     <T> T count(Question<T> question) throws InterruptedException {
         try (IndexKit.Server server = index.server()) {
-            return ask(server, DiagnosisSession.Limits.DEFAULT, question);
+            return ask(server, ReadBudget.DEFAULT, question);
         }
     }
 
     /** Asks a server; {@link #jobs} then has the jobs of this request. */
-    <T> T ask(IndexKit.Server server, DiagnosisSession.Limits limits, Question<T> question)
+    <T> T ask(IndexKit.Server server, ReadBudget limits, Question<T> question)
             throws InterruptedException {
         jobs.set(0);
         Instant now = Instant.ofEpochSecond(END + 600);

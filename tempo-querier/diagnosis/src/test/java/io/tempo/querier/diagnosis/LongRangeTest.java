@@ -30,9 +30,9 @@ import io.tempo.querier.diagnosis.map.ServiceMap;
 import io.tempo.querier.diagnosis.requests.RequestReport;
 import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.diagnosis.requests.SamplingReport;
-import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.frontend.IndexKit;
 import io.tempo.querier.frontend.MetricsAnswer;
+import io.tempo.querier.plan.ReadBudget;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -417,7 +417,7 @@ class LongRangeTest {
         }
         own.index.publish();
         try (IndexKit.Server server = own.index.server()) {
-            DiagnosisSession.Limits limits = DiagnosisSession.Limits.DEFAULT;
+            ReadBudget limits = ReadBudget.DEFAULT;
             own.ask(server, limits, session -> session.routes(day, 10));
             assertThat(own.jobs).as("without day files").hasValue(5);
             own.ask(

@@ -17,11 +17,12 @@ import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
 import io.tempo.querier.diagnosis.incident.Incidents;
 import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
-import io.tempo.querier.diagnosis.traces.DiagnosisSession.Limits;
 import io.tempo.querier.facts.ListOrphans;
 import io.tempo.querier.facts.SampleCallTrees;
 import io.tempo.querier.job.FactTask;
 import io.tempo.querier.job.Task;
+import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.plan.TestBudgets;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,7 +45,7 @@ class QuickIncidentsTest {
     private static final Set<Incidents.Detail> CHANGES = Set.of(Incidents.Detail.CHANGES);
 
     /** Baselines have at most 300 traces, and samples of series at least 24. */
-    private static final Limits BUSY = new Limits(24_000, 10_000, 2_000);
+    private static final ReadBudget BUSY = TestBudgets.of(24_000, 10_000, 2_000);
 
     /** The jobs of one round share their task. */
     private final Set<Task<?>> rounds = Collections.synchronizedSet(Sets.newIdentityHashSet());
@@ -200,7 +201,7 @@ class QuickIncidentsTest {
 
         assertThat(baselineSeconds(source, PAGE)).isEqualTo(75);
         assertThat(baselineSeconds(source, PAGE.withQuery("{ name = `check` }"))).isEqualTo(1200);
-        assertThat(baselineSeconds(source.within(Limits.DEFAULT), PAGE)).isEqualTo(1200);
+        assertThat(baselineSeconds(source.within(ReadBudget.DEFAULT), PAGE)).isEqualTo(1200);
     }
 
     private static long baselineSeconds(SpanSource source, DiagnosisFilter selection)
@@ -256,7 +257,7 @@ class QuickIncidentsTest {
                         .add(START + 60L * minute, 60, order(zone, ""));
             }
         }
-        source.inBlocks(_ -> 0).within(new Limits(400_000, 10_000, 2_000));
+        source.inBlocks(_ -> 0).within(TestBudgets.of(400_000, 10_000, 2_000));
         DiagnosisFilter zone = PAGE.withQuery("{ span.zone = `zone-0` }");
 
         IncidentReport quick =

@@ -17,6 +17,7 @@ import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.frontend.IndexKit;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.TraceColumns;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -42,7 +43,7 @@ public final class SpanSource {
     private IndexKit kit;
     private long answerBytes = 1 << 30;
     private Consumer<Job> jobListener;
-    private DiagnosisSession.Limits limits = DiagnosisSession.Limits.DEFAULT;
+    private ReadBudget limits = ReadBudget.DEFAULT;
 
     /** The block of each span, by any number; null for one block without an index. */
     private ToLongFunction<ResourceSpans> blockOf;
@@ -189,7 +190,7 @@ public final class SpanSource {
     }
 
     /** Makes the diagnosis estimate sooner than it does in a server. */
-    public SpanSource within(DiagnosisSession.Limits other) {
+    public SpanSource within(ReadBudget other) {
         limits = other;
         return this;
     }

@@ -10,6 +10,7 @@ import io.tempo.core.index.facts.SpanDimensions;
 import io.tempo.core.index.facts.TraceFacts;
 import io.tempo.core.jobs.RowsMessages;
 import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.split.SourceId;
 import io.tempo.core.traceql.SpanKind;
 import io.tempo.querier.facts.join.FragmentJoin;
 import io.tempo.querier.facts.join.OrphanParents;
@@ -289,7 +290,7 @@ public final class CallCounts {
      * @param weights by the key of a source, how many stored spans each of its joined spans stands
      *     for; 0 if its spans were not counted
      */
-    public void addLinks(FragmentJoin join, CountSpec plan, ToDoubleFunction<Object> weights) {
+    public void addLinks(FragmentJoin join, CountSpec plan, ToDoubleFunction<SourceId> weights) {
         Map<String, CallTarget> targets = new HashMap<>();
         for (int trace = 0; trace < join.size(); trace++) {
             if (trace % TRACES_PER_CHECK == 0) {
@@ -307,7 +308,7 @@ public final class CallCounts {
             List<OrphanParents.Orphan> misplaced = SharedIdCalls.misplacedServers(boundarySpans);
             for (OrphanParents.Orphan server : misplaced) {
                 if (server.span().type().call() != null && plan.covers(server.span().second())) {
-                    Object source = fragments.get(server.fragment()).source().source();
+                    SourceId source = fragments.get(server.fragment()).source().source();
                     subtract(server.span(), weights.applyAsDouble(source));
                 }
             }

@@ -1,5 +1,6 @@
 package io.tempo.querier.facts;
 
+import io.tempo.core.split.SourceId;
 import io.tempo.querier.facts.join.FragmentJoin;
 
 import java.util.ArrayList;
@@ -12,7 +13,8 @@ abstract class FragmentReducer<R> implements JoinQuery.Reducer<R> {
 
     @Override
     public long add(int source, long salt, FactResult rows) {
-        sources.add(new FragmentJoin.SourceRows(source, salt, rows.fragments()));
+        sources.add(
+                new FragmentJoin.SourceRows(new SourceId.InJob(source), salt, rows.fragments()));
         // The join takes about as much as the rows.
         return 2 * rows.fragments().memoryBytes();
     }

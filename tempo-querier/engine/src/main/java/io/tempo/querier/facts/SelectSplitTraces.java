@@ -3,6 +3,7 @@ package io.tempo.querier.facts;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.index.facts.HashIndex;
 import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.split.SourceId;
 import io.tempo.querier.facts.join.FragmentJoin;
 import io.tempo.querier.facts.join.JoinedTrace;
 import io.tempo.querier.facts.scan.ReadWindow;
@@ -128,7 +129,7 @@ public record SelectSplitTraces(
             }
             TraceFacts rows = copies.build();
             if (rows.size() > 0) {
-                bySource.add(new Fragments((Integer) source.source(), rows));
+                bySource.add(new Fragments(((SourceId.InJob) source.source()).position(), rows));
             }
         }
         return bySource;

@@ -73,7 +73,7 @@ final class DeferredMatches {
         int matches = Math.ceilDiv(SURPLUS * task.limits().traces(), block.meta().totalRecords());
         SearchTask ranking =
                 tasks.computeIfAbsent(Math.max(SURPLUS, matches), task::withPositionsFrom);
-        return scan.with(ranking);
+        return scan.with(new Job.Scan(job.tenant(), ranking, block, job.subset()));
     }
 
     static boolean isAllowedIn(PlannedJob job) {

@@ -121,7 +121,7 @@ final class JobPlanner {
         }
         for (Scope.Partitions partitions : sources.partitions()) {
             // Whatever the window is: spans may come late, so nobody but a live-store knows.
-            jobs.add(PlannedJob.of(partitions, tenant, task));
+            jobs.add(PlannedJob.of(new Job.Scan(tenant, task, partitions)));
         }
     }
 
@@ -132,7 +132,7 @@ final class JobPlanner {
                 whole.add(meta);
             } else if (jobs.size() >= MAX_CUT_JOBS) {
                 Scope all = new Scope.StoredBlock(meta, 0, listedRowGroups(meta));
-                jobs.add(PlannedJob.of(new Job(tenant, task, all)));
+                jobs.add(PlannedJob.of(new Job.Scan(tenant, task, all)));
             } else {
                 add(
                         tenant,
@@ -145,7 +145,7 @@ final class JobPlanner {
     }
 
     private void add(TenantId tenant, LivePart live) {
-        Job job = new Job(tenant, task, new Scope.Live(live));
+        Job job = new Job.Scan(tenant, task, new Scope.Live(live));
         String place = live.blockId().toString();
         jobs.add(new PlannedJob(job, place, live.startNanos(), live.endNanos()));
     }
@@ -182,10 +182,10 @@ final class JobPlanner {
     private PlannedJob jobOn(TenantId tenant, List<BlockMeta> blocks) {
         if (blocks.size() == 1) {
             Scope block = new Scope.StoredBlock(blocks.getFirst(), 0, 1);
-            return PlannedJob.of(new Job(tenant, task, block));
+            return PlannedJob.of(new Job.Scan(tenant, task, block));
         }
         return new PlannedJob(
-                new Job(tenant, task, new Scope.Places(List.of(), blocks)),
+                new Job.Scan(tenant, task, new Scope.Places(List.of(), blocks)),
                 Scope.Places.name(blocks),
                 blocks.stream().mapToLong(BlockMeta::startNanos).min().orElseThrow(),
                 blocks.stream().mapToLong(BlockMeta::startsByNanos).max().orElseThrow());
@@ -200,7 +200,7 @@ final class JobPlanner {
         int step = Math.clamp(targetBytes / bytesPerRowGroup, 1, mostRowGroups);
         for (int from = 0; from < rowGroups; from += step) {
             int to = Math.min(rowGroups, from + step);
-            jobs.add(PlannedJob.of(new Job(tenant, task, scope.of(from, to))));
+            jobs.add(PlannedJob.of(new Job.Scan(tenant, task, scope.of(from, to))));
         }
     }
 }

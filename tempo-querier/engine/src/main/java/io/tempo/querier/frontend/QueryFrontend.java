@@ -19,6 +19,7 @@ import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
+import io.tempo.querier.plan.ReadPlanner;
 import io.tempo.querier.sources.RecentSource;
 import io.tempo.querier.sources.SourceOpener;
 
@@ -121,24 +122,24 @@ public final class QueryFrontend {
     public TagAnswer<TagNames> tagNames(
             QueryContext query, TagNamesTask task, PartialAnswers<TagAnswer<TagNames>> partial)
             throws InterruptedException {
-        return answer(query, session -> TagMerger.answer(session, TagMerger.of(task), ScanBudget.OF_TAGS, partial));
+        return answer(query, session -> TagMerger.answer(session, TagMerger.of(task), ReadPlanner.DEFAULT, partial));
     }
 
     /** Values of a tag. They are partial if too many blocks would have to be scanned. */
     public TagAnswer<TagValues> tagValues(
             QueryContext query, TagValuesTask task, PartialAnswers<TagAnswer<TagValues>> partial)
             throws InterruptedException {
-        return tagValues(query, task, ScanBudget.OF_TAGS, partial);
+        return tagValues(query, task, ReadPlanner.DEFAULT, partial);
     }
 
     TagAnswer<TagValues> tagValues(
             QueryContext query,
             TagValuesTask task,
-            ScanBudget budget,
+            ReadPlanner planner,
             PartialAnswers<TagAnswer<TagValues>> partial)
             throws InterruptedException {
         return answer(
-                query, session -> TagMerger.answer(session, TagMerger.of(task), budget, partial));
+                query, session -> TagMerger.answer(session, TagMerger.of(task), planner, partial));
     }
 
     /**

@@ -1,6 +1,5 @@
 package io.tempo.querier.frontend;
 
-import com.google.common.collect.Lists;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.QueryFrontendConfig;
@@ -22,6 +21,8 @@ import io.tempo.querier.frontend.index.DayFileSums;
 import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.frontend.queue.QueueFullException;
 import io.tempo.querier.job.FactTask;
+import io.tempo.querier.job.IndexTask;
+import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.JoinTask;
@@ -250,7 +251,10 @@ final class QuerySession implements AutoCloseable {
     }
 
     private static boolean counts(Task<?> task) {
-        return task instanceof SeriesTask || task instanceof FactTask || task instanceof JoinTask;
+        return switch (task) {
+            case SeriesTask _, FactTask _, JoinTask _ -> true;
+            case Task.OfTables<?> _, Task.OfTraces<?> _, Task.OfParts<?> _, IndexTask<?> _ -> false;
+        };
     }
 
     /** Runs as many jobs at a time as is configured for the kind of their task. */
@@ -293,7 +297,7 @@ final class QuerySession implements AutoCloseable {
             return;
         }
         int concurrency = config().search().concurrentJobs();
-        if (jobs.getFirst().job().task() instanceof Task.OfTraces) {
+        if (jobs.getFirst().job() instanceof Job.Lookup) {
             int shards = config().traceById().concurrentShards();
             concurrency = shards == 0 ? Integer.MAX_VALUE : shards;
         }

@@ -16,13 +16,12 @@ import io.tempo.core.recent.BlockPart;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.CacheMetrics;
 import io.tempo.querier.job.CachedResult;
-import io.tempo.querier.job.FactTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JoinTask;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.job.Task;
+import io.tempo.querier.job.TaskKey;
 import io.tempo.querier.job.TraceSubset;
 
 import java.util.List;
@@ -55,7 +54,7 @@ public final class ResultCache {
     private volatile long maxBytes;
 
     /** A question, and where a job's data begins. */
-    private record Key(TenantId tenant, Object question, BlockIdentity block, int rowGroup) {}
+    private record Key(TenantId tenant, TaskKey question, BlockIdentity block, int rowGroup) {}
 
     /**
      * The data of a job.
@@ -65,20 +64,22 @@ public final class ResultCache {
     private record Data(List<BlockIdentity> blocks, int fromRowGroup, int toRowGroup) {
 
         static Data of(Scope scope) {
-            if (scope instanceof Scope.LocalBlock(BlockPart part, int from, int to)) {
-                return new Data(List.of(part.meta().identity()), from, to);
-            }
-            if (scope instanceof Scope.Shares all) {
-                return new Data(
-                        all.shares().stream()
-                                .flatMap(share -> of(share.source()).blocks.stream())
-                                .toList(),
-                        0,
-                        0);
-            }
-            return scope instanceof Scope.StoredBlock(BlockMeta meta, int from, int to, _)
-                    ? new Data(List.of(meta.identity()), from, to)
-                    : new Data(identities(((Scope.Places) scope).blocks()), 0, 0);
+            return switch (scope) {
+                case Scope.LocalBlock(BlockPart part, int from, int to) ->
+                        new Data(List.of(part.meta().identity()), from, to);
+                case Scope.StoredBlock(BlockMeta meta, int from, int to, _) ->
+                        new Data(List.of(meta.identity()), from, to);
+                case Scope.Places places -> new Data(identities(places.blocks()), 0, 0);
+                case Scope.Shares all ->
+                        new Data(
+                                all.shares().stream()
+                                        .flatMap(share -> of(share.source()).blocks.stream())
+                                        .toList(),
+                                0,
+                                0);
+                case Scope.Live _, Scope.Partitions _ ->
+                        throw new IllegalArgumentException("recent data is not cached");
+            };
         }
 
         Key key(Job job) {
@@ -178,17 +179,11 @@ public final class ResultCache {
     }
 
     /** A result holds only for the traces that its job had; a digest stands for their ids. */
-    private static Object questionOf(Job job) {
-        Object question =
-                switch (job.task()) {
-                    case Task.OfTables<?> task -> task.key();
-                    case FactTask task -> task.key();
-                    case JoinTask task -> task.key();
-                    default -> job.task();
-                };
+    private static TaskKey questionOf(Job job) {
+        TaskKey question = taskKeyOf(job).orElseThrow();
         if (job.scope() instanceof Scope.StoredBlock block
                 && !block.stripes().equals(Stripes.ALL)) {
-            question = List.of(question, block.stripes());
+            question = TaskKey.of(question, block.stripes());
         }
         if (job.subset().equals(TraceSubset.ALL) && !(job.scope() instanceof Scope.Shares)) {
             return question;
@@ -199,25 +194,39 @@ public final class ResultCache {
                 traces.putInt(share.traces().size()).putBytes(share.traces().toBytes());
             }
         }
-        return List.of(question, traces.hash());
+        return TaskKey.of(question, traces.hash());
+    }
+
+    /** Empty if results of the job's task are not cached. */
+    private static Optional<TaskKey> taskKeyOf(Job job) {
+        return switch (job) {
+            case Job.Scan scan ->
+                    Optional.of(scan.task())
+                            .filter(Task.OfTables::isCacheable)
+                            .map(Task.OfTables::key);
+            case Job.Facts facts -> Optional.of(facts.task().key());
+            case Job.Join join -> Optional.of(join.task().key());
+            case Job.FindSplit find -> Optional.of(TaskKey.of(find.task()));
+            case Job.Index _, Job.Recent _, Job.Lookup _ -> Optional.empty();
+        };
     }
 
     private boolean isCached(Job job) {
         return maxBytes > 0
-                && (job.task() instanceof Task.OfTables<?> task
-                        ? task.isCacheable()
-                        : job.task() instanceof Task.FindSplit
-                                || job.task() instanceof FactTask
-                                || job.task() instanceof JoinTask)
                 && isOfBlocks(job.scope())
+                && taskKeyOf(job).isPresent()
                 && blocks.isCurrent(job.tenant());
     }
 
     /** A local block shares its results with a stored copy of the same identity. */
     private static boolean isOfBlocks(Scope scope) {
-        return scope instanceof Scope.Shares all
-                ? all.shares().stream().allMatch(share -> isOfBlocks(share.source()))
-                : scope instanceof Scope.LocalBlock || scope.isStored();
+        return switch (scope) {
+            case Scope.Shares all ->
+                    all.shares().stream().allMatch(share -> isOfBlocks(share.source()));
+            case Scope.LocalBlock _ -> true;
+            case Scope.StoredBlock _, Scope.Places _, Scope.Live _, Scope.Partitions _ ->
+                    scope.isStored();
+        };
     }
 
     private void removeDeadBlocks(Set<TenantId> tenants) {

@@ -17,7 +17,12 @@ import io.tempo.querier.job.IndexQuery;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.plan.Coverage;
+import io.tempo.querier.plan.JoinStrategy;
+import io.tempo.querier.plan.ReadPlanner;
+import io.tempo.querier.plan.TraceQlPlan;
 
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -52,10 +57,9 @@ final class SearchRun {
     private final PartialAnswers<SearchAnswer> partial;
     private final WholeTraces wholeTraces;
     private final TraceOrder order;
-    private boolean scansParts;
 
-    /** Present if the search may not scan all that the indexes have left. */
-    private Optional<SearchBudget> budget = Optional.empty();
+    /** The plan of each round so far. */
+    private final List<TraceQlPlan> plans = new ArrayList<>();
 
     private volatile long floorNanos;
 
@@ -78,15 +82,7 @@ final class SearchRun {
         this.partial = partial;
         this.wholeTraces = new WholeTraces(session, asked, page.after());
         this.order = asked.order();
-        this.scansParts =
-                !asked.needsWholeTraces()
-                        && switch (order) {
-                            case RANDOM -> true;
-                            // The matching fragment of a trace on a later page may be newer than
-                            // that page.
-                            case NEWEST -> page.after().isEmpty();
-                            case LONGEST -> false;
-                        };
+
         this.capacity = Ints.saturatedCast((long) asked.limits().traces() + page.shown().size());
         this.answer = new TopTraces(order, capacity, () -> floorNanos, Long.MAX_VALUE);
     }
@@ -111,18 +107,13 @@ final class SearchRun {
             }
             position = Optional.of(positionOf(found.getLast()));
             session.ranAgain("traces fell back or dropped out once they were whole");
-            // Behind a queue's backlog every match falls back, so each round would add few.
-            scansParts &= extra == 0 || isSampled();
         }
     }
 
     private void scan(SearchTask task, SearchMerger merger, TopTraces streamed)
             throws InterruptedException {
-        List<PlannedJob> scans =
-                task.since() != 0
-                        ? session.arrivals(task)
-                        : DeferredMatches.allowedIn(plan(task), task);
-        if (scansParts) {
+        List<PlannedJob> scans = plan(task);
+        if (joinsAfterScan()) {
             Optional<IndexPredicate> exact =
                     task.fragmentFilters().stream()
                             .filter(
@@ -164,25 +155,24 @@ final class SearchRun {
         } while (!split.isComplete());
     }
 
-    /** Every round has the same budget, which is that of the page. */
     private List<PlannedJob> plan(SearchTask task) throws InterruptedException {
-        BlockSelection selection = session.select(task);
-        List<PlannedJob> scans = session.newestFirst(task, selection);
-        Optional<SearchBudget> own =
-                SearchBudget.of(scans, asked.after(page.after(), 0), selection::longestNanos);
-        // Small blocks may share jobs differently in each round. The tightest budget counts.
-        if (own.isPresent() && own.get().floorNanos() >= floorNanos) {
-            budget = own;
-            floorNanos = own.get().floorNanos();
-        }
-        // Finding the split traces would read all blocks. Those that a sample finds are still
-        // joined.
-        scansParts |= isSampled();
-        return own.map(SearchBudget::scans).orElse(scans);
+        boolean isFollowed = task.since() != 0;
+        BlockSelection selection =
+                session.selector().select(isFollowed ? List.of() : session.blocks(), task);
+        List<PlannedJob> scans =
+                isFollowed ? session.arrivals(task) : session.newestFirst(task, selection);
+        // Every round has the same limit, which is that of the page.
+        TraceQlPlan plan =
+                ReadPlanner.DEFAULT.search(
+                        asked.after(page.after(), 0), scans, selection::longestNanos, plans);
+        session.query().explanation().planned(plan);
+        plans.add(plan);
+        floorNanos = plan.coverage() instanceof Coverage.Newest newest ? newest.floorNanos() : 0;
+        return isFollowed ? plan.scans() : DeferredMatches.allowedIn(plan.scans(), task);
     }
 
-    private boolean isSampled() {
-        return budget.isPresent() && order != TraceOrder.NEWEST;
+    private boolean joinsAfterScan() {
+        return plans.getLast().join() == JoinStrategy.Simple.AFTER_SCAN;
     }
 
     /** The first of some scans that are of local blocks whose value index has a value. */
@@ -242,11 +232,11 @@ final class SearchRun {
                 fresh.stream()
                         .filter(
                                 trace ->
-                                        scansParts
+                                        joinsAfterScan()
                                                 || page.after().isPresent()
                                                 || merger.isOfLiveStore(trace.best().traceId()))
                         .toList();
-        Map<TraceId, List<TraceMatch>> whole = wholeTraces.of(doubtful, !scansParts);
+        Map<TraceId, List<TraceMatch>> whole = wholeTraces.of(doubtful, !joinsAfterScan());
         for (TopTraces.Kept trace : fresh) {
             List<TraceMatch> matches = whole.get(trace.best().traceId());
             // With a filter on single spans, only a trace that could not be read has no match.
@@ -306,8 +296,9 @@ final class SearchRun {
                         .toList();
         boolean isFull = found.size() == capacity || done.size() < found.size();
         boolean endsAtFloor = !isFull && floorNanos > 0;
-        if (endsAtFloor || isSampled()) {
-            budget.ifPresent(reached -> session.leftOut(0, reached.warning()));
+        Coverage coverage = plans.getLast().coverage();
+        if (endsAtFloor || coverage instanceof Coverage.Subset) {
+            coverage.warning().ifPresent(warning -> session.leftOut(0, warning));
         }
         Optional<SearchPage> next = Optional.empty();
         if (isPaged && (isFull || endsAtFloor)) {

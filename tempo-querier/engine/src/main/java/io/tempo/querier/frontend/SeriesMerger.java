@@ -15,6 +15,10 @@ import io.tempo.querier.job.IndexQuery;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.plan.JoinStrategy;
+import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.plan.ScanSample;
+import io.tempo.querier.plan.TraceQlPlan;
 import io.tempo.querier.sources.Sources;
 
 import java.util.ArrayList;
@@ -66,21 +70,25 @@ final class SeriesMerger implements Merger {
         boolean mayRepeat = task.plan().comparesAttributes() && task.wholeSides() == 0;
         ToIntFunction<QueryRun> complete =
                 run -> firstIntervalAfter(mayRepeat ? Long.MAX_VALUE : run.completeFromNanos());
-        if (task.scanLimit().isPresent()) {
-            sample = ScanSample.of(scans, task.plan(), task.scanLimit().get(), diagnosis);
-        }
-        List<PlannedJob> jobs = scans;
-        if (sample.isPresent()) {
-            jobs = sample.get().scans();
-            warningsOfSample.add(sample.get().warning());
+        List<Sources> duplicates = task.needsWholeTraces() ? List.of() : withDuplicates();
+        TraceQlPlan plan =
+                diagnosis
+                        .planning()
+                        .plan(
+                                ReadBudget.DEFAULT,
+                                planner -> planner.metrics(task, scans, !duplicates.isEmpty()));
+        List<PlannedJob> jobs = plan.scans();
+        if (plan.coverage() instanceof ScanSample drawn) {
+            sample = Optional.of(drawn);
+            drawn.warning().ifPresent(warningsOfSample::add);
             diagnosis
                     .duplicatesWarning(new Bounds(task.startNanos(), task.endNanos()))
                     .ifPresent(warningsOfSample::add);
-        } else {
-            List<Sources> joined = task.needsWholeTraces() ? session.sources() : withDuplicates();
-            if (!joined.isEmpty()) {
-                jobs = withJoins(scans, answered, joined, partial);
-            }
+        }
+        if (plan.join() != JoinStrategy.Simple.NONE) {
+            List<Sources> joined =
+                    plan.join() == JoinStrategy.Simple.DUPLICATES ? duplicates : session.sources();
+            jobs = withJoins(jobs, answered, joined, partial);
         }
         session.run(
                 task, jobs, this, run -> partial.changed(() -> finish(complete.applyAsInt(run))));

@@ -9,6 +9,7 @@ import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.querier.frontend.index.IndexJobs;
 import io.tempo.querier.frontend.queue.QuerierKeys;
 import io.tempo.querier.index.IndexRun;
+import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
@@ -68,7 +69,12 @@ final class SessionIndexJobs implements IndexJobs, AutoCloseable {
                 check.run();
                 results.accept(
                         job,
-                        IndexRun.run(job.job(), services.indexes(), account, maxHeadBytes, check));
+                        IndexRun.run(
+                                (Job.Index) job.job(),
+                                services.indexes(),
+                                account,
+                                maxHeadBytes,
+                                check));
             }
         }
     }

@@ -4,6 +4,7 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.querier.frontend.index.BlockSelector;
 import io.tempo.querier.frontend.split.SplitContext;
+import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SourceSlice;
@@ -31,7 +32,8 @@ record SessionSplitContext(QuerySession session, List<Sources> searched) impleme
             TenantId tenant = sources.tenant();
             sources.blocks().forEach(block -> fragmentSources.add(SourceSlice.of(tenant, block)));
             sources.recent().forEach(part -> fragmentSources.add(SourceSlice.of(tenant, part)));
-            sources.partitions().forEach(some -> jobs.add(PlannedJob.of(some, tenant, times)));
+            sources.partitions()
+                    .forEach(some -> jobs.add(PlannedJob.of(new Job.Recent(tenant, times, some))));
         }
         if (fragmentSources.size() + jobs.size() >= leastSources) {
             session.runInOrder(
@@ -43,7 +45,7 @@ record SessionSplitContext(QuerySession session, List<Sources> searched) impleme
                                             known ->
                                                     new SourceSlice(
                                                             asked.job().tenant(),
-                                                            asked.job().scope(),
+                                                            asked.slice().source(),
                                                             known,
                                                             TraceIds.NONE))
                                     .ifPresent(fragmentSources::add));

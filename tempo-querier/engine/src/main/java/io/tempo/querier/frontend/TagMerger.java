@@ -9,6 +9,9 @@ import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
 import io.tempo.querier.job.Task;
+import io.tempo.querier.plan.Coverage;
+import io.tempo.querier.plan.ReadPlanner;
+import io.tempo.querier.plan.TraceQlPlan;
 
 import java.util.List;
 import java.util.function.Supplier;
@@ -48,7 +51,7 @@ abstract class TagMerger<C> implements Merger {
     static <C> QueryFrontend.TagAnswer<C> answer(
             QuerySession session,
             TagMerger<C> tags,
-            ScanBudget budget,
+            ReadPlanner planner,
             PartialAnswers<QueryFrontend.TagAnswer<C>> partial)
             throws InterruptedException {
         // The tenant's limits bound the answer, and an operator may have lifted them.
@@ -60,39 +63,38 @@ abstract class TagMerger<C> implements Merger {
                         && session.blocks().stream().anyMatch(selection::isIndexed);
         List<PlannedJob> jobs = session.jobs(tags.task, selection);
         if (!selection.hasAnswers() && !usesFlatTables) {
-            return tags.scan(session, jobs, budget, partial);
+            return tags.scan(session, jobs, planner, partial);
         }
         QueryFrontend.TagAnswer<C> answer =
-                tags.scan(session, jobs, budget, PartialAnswers.unwanted());
+                tags.scan(session, jobs, planner, PartialAnswers.unwanted());
         if (!tags.isFull()) {
             return answer;
         }
         // An answer that is cut has the newest tags, in an order that only a scan knows.
         TagMerger<C> again = tags.again();
         List<PlannedJob> all = session.jobs(again.task, session.select(tags.task));
-        return budget.choose(all).size() == all.size()
-                ? again.scan(session, all, budget, partial)
+        return planner.tags(all).coverage() instanceof Coverage.Complete
+                ? again.scan(session, all, planner, partial)
                 : answer;
     }
 
     private QueryFrontend.TagAnswer<C> scan(
             QuerySession session,
             List<PlannedJob> jobs,
-            ScanBudget budget,
+            ReadPlanner planner,
             PartialAnswers<QueryFrontend.TagAnswer<C>> partial)
             throws InterruptedException {
 
         Supplier<QueryFrontend.TagAnswer<C>> soFar =
                 () -> new QueryFrontend.TagAnswer<>(found, session.work());
         session.hold(memoryBytes());
-        List<PlannedJob> chosen = budget.choose(jobs);
-        session.run(task, chosen, this, _ -> partial.changed(soFar));
-        if (chosen.size() < jobs.size() && !isFull()) {
-            session.leftOut(
-                    jobs.size() - chosen.size(),
-                    "the tags are from a sample of the time range (%d of %d jobs): use a shorter range to get all"
-                            .formatted(chosen.size(), jobs.size()));
-        }
+        TraceQlPlan plan = planner.tags(jobs);
+        session.query().explanation().planned(plan);
+        session.run(task, plan.scans(), this, _ -> partial.changed(soFar));
+        plan.coverage()
+                .warning()
+                .filter(_ -> !isFull())
+                .ifPresent(warning -> session.leftOut(jobs.size() - plan.scans().size(), warning));
         return soFar.get();
     }
 

@@ -25,7 +25,7 @@ import com.google.common.collect.Lists;
  *
  * @param name as reports name them
  */
-record TraceShard(TenantId tenant, Scope scope, String name) {
+record TraceShard(TenantId tenant, Scope.Whole scope, String name) {
 
     private static final int DEFAULT_BLOCKS_PER_JOB = 30;
 
@@ -37,14 +37,14 @@ record TraceShard(TenantId tenant, Scope scope, String name) {
         for (Sources sources : places) {
             TenantId tenant = sources.tenant();
             if (!sources.recent().isEmpty()) {
-                Scope recent = new Scope.Places(sources.recent(), List.of());
+                Scope.Places recent = new Scope.Places(sources.recent(), List.of());
                 shards.add(new TraceShard(tenant, recent, "recent data"));
             }
             for (Scope.Partitions partitions : sources.partitions()) {
                 shards.add(new TraceShard(tenant, partitions, partitions.name()));
             }
             for (List<BlockMeta> some : Lists.partition(sources.blocks(), perJob)) {
-                Scope blocks = new Scope.Places(List.of(), some);
+                Scope.Places blocks = new Scope.Places(List.of(), some);
                 shards.add(new TraceShard(tenant, blocks, Scope.Places.name(some)));
             }
         }
@@ -53,11 +53,12 @@ record TraceShard(TenantId tenant, Scope scope, String name) {
 
     /** The sources that a job has asked. */
     static TraceShard of(PlannedJob planned) {
-        return new TraceShard(planned.job().tenant(), planned.job().scope(), planned.source());
+        Job.Lookup job = (Job.Lookup) planned.job();
+        return new TraceShard(job.tenant(), job.scope(), planned.source());
     }
 
     PlannedJob job(Task.OfTraces<?> task) {
-        return PlannedJob.ofAnyTime(new Job(tenant, task, scope), name);
+        return PlannedJob.ofAnyTime(new Job.Lookup(tenant, task, scope), name);
     }
 
     /** The task that looks for those of some traces that are in the hash range of a source. */
@@ -73,16 +74,17 @@ record TraceShard(TenantId tenant, Scope scope, String name) {
 
     /** Those that are, or are going to be, a block. Partitions may have spans of any time. */
     Stream<SourceSlice> placesOf(UUID block) {
-        if (!(scope instanceof Scope.Places places)) {
-            Bounds anyTime = new Bounds(0, Long.MAX_VALUE);
-            return Stream.of(new SourceSlice(tenant, scope, anyTime, TraceIds.NONE));
-        }
-        return Stream.concat(
-                places.recent().stream()
-                        .filter(part -> part.blockId().equals(block))
-                        .map(part -> SourceSlice.of(tenant, part)),
-                places.blocks().stream()
-                        .filter(meta -> meta.blockId().equals(block))
-                        .map(meta -> SourceSlice.of(tenant, meta)));
+        return switch (scope) {
+            case Scope.Partitions partitions ->
+                    Stream.of(new SourceSlice(tenant, partitions, new Bounds(0, Long.MAX_VALUE), TraceIds.NONE));
+            case Scope.Places places ->
+                    Stream.concat(
+                            places.recent().stream()
+                                    .filter(part -> part.blockId().equals(block))
+                                    .map(part -> SourceSlice.of(tenant, part)),
+                            places.blocks().stream()
+                                    .filter(meta -> meta.blockId().equals(block))
+                                    .map(meta -> SourceSlice.of(tenant, meta)));
+        };
     }
 }

@@ -12,6 +12,7 @@ import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 import io.tempo.core.split.FragmentSource;
+import io.tempo.core.split.SourceId;
 import io.tempo.querier.frontend.split.ChainLookup;
 import io.tempo.querier.frontend.split.JoinPlanner;
 import io.tempo.querier.job.SearchTask;
@@ -197,9 +198,9 @@ final class WholeTraces {
             throws InterruptedException {
         List<SourceSlice> parts = new ArrayList<>();
         found.forEach((place, ids) -> parts.add(place.with(TraceIds.of(ids))));
-        Set<Object> searched = new HashSet<>();
-        near.forEach(some -> some.blocks().forEach(block -> searched.add(placeOf(block).key())));
-        parts.forEach(part -> searched.add(part.key()));
+        Set<SourceId> searched = new HashSet<>();
+        near.forEach(some -> some.blocks().forEach(block -> searched.add(placeOf(block).id())));
+        parts.forEach(part -> searched.add(part.id()));
         // The times of a live-store's spans are not known here.
         List<SourceSlice> timed =
                 parts.stream().filter(part -> part.source().partitionCount() == 0).toList();

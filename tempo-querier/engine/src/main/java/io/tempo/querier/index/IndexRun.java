@@ -51,16 +51,17 @@ public final class IndexRun {
      * @throws io.tempo.core.traceql.metrics.SeriesLimitException as a scan does
      */
     public static JobResult run(
-            Job job, IndexStore indexes, QueryAccount account, long maxHeadBytes, Runnable check) {
-        if (!(job.task() instanceof IndexTask<?> task
-                && job.scope() instanceof Scope.Places scope)) {
-            throw new IllegalArgumentException("expected an index job on a list of blocks");
-        }
+            Job.Index job,
+            IndexStore indexes,
+            QueryAccount account,
+            long maxHeadBytes,
+            Runnable check) {
+        Scope.Places scope = job.scope();
         try (IndexReads reads = new IndexReads(account, maxHeadBytes, check);
                 Reservation found = account.reserve(MemoryCategory.RESULT)) {
             IndexRun run = new IndexRun(indexes, reads, scope, found);
             Answer answer =
-                    switch (task) {
+                    switch (job.task()) {
                         case IndexTask.Select select -> run.select(select);
                         case IndexTask.Sum sum ->
                                 new SummedFactsReader(indexes, reads, sum, scope.blocks())

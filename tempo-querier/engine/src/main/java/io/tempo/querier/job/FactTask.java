@@ -47,7 +47,7 @@ public final class FactTask implements Task<Answer.Rows> {
      * Returns the key under which results are cached: a digest of the serialized query, which is
      * all that a querier knows of it. The query itself can hold megabytes of Bloom filters.
      */
-    public Object key() {
-        return digest.get();
+    public TaskKey key() {
+        return TaskKey.of(digest.get());
     }
 }

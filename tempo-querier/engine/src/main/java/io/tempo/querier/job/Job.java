@@ -1,47 +1,91 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.model.TenantId;
+
 import java.util.Set;
+import java.util.function.UnaryOperator;
 
 /**
- * A part of a query that one querier does at one go.
- *
- * @param task what is asked
- * @param scope which data it is asked of
+ * A part of a query that one querier does at one go: a task, and the data that it is asked of. Each
+ * kind of job accepts only the scopes on which its task can run.
  */
-public record Job(TenantId tenant, Task<?> task, Scope scope, TraceSubset subset) {
+public sealed interface Job {
 
-    /** A job on all traces of its scope. */
-    public Job(TenantId tenant, Task<?> task, Scope scope) {
-        this(tenant, task, scope, TraceSubset.ALL);
+    TenantId tenant();
+
+    Task<?> task();
+
+    Scope scope();
+
+    /** The traces of its scope that it covers. */
+    default TraceSubset subset() {
+        return TraceSubset.ALL;
     }
 
-    /** The same job on other data. */
-    public Job on(Scope other) {
-        return new Job(tenant, task, other, subset);
+    /** Evaluates TraceQL, on fragments or on joined traces. */
+    record Scan(TenantId tenant, Task.OfTables<?> task, Scope scope, TraceSubset subset) implements Job {
+
+        /** A job on all traces of its scope. */
+        public Scan(TenantId tenant, Task.OfTables<?> task, Scope scope) {
+            this(tenant, task, scope, TraceSubset.ALL);
+        }
+    }
+
+    /** Runs a query of the diagnosis on the facts of one source. */
+    record Facts(TenantId tenant, FactTask task, Scope.Source scope) implements Job {}
+
+    /** Joins the facts of split traces. */
+    record Join(TenantId tenant, JoinTask task, Scope.Shares scope) implements Job {}
+
+    /** Reads index files. */
+    record Index(TenantId tenant, IndexTask<?> task, Scope.Places scope) implements Job {}
+
+    /** Finds split traces. */
+    record FindSplit(TenantId tenant, Task.FindSplit task, Scope.Shares scope) implements Job {}
+
+    /** Asks a live-store for the ids or the spans of traces that may be split. */
+    record Recent(TenantId tenant, Task.OfRecent<?> task, Scope.Partitions scope) implements Job {}
+
+    /** Finds or reads traces by their ids. */
+    record Lookup(TenantId tenant, Task.OfTraces<?> task, Scope.Whole scope) implements Job {}
+
+    /** The same job with a change of all partitions that it reads, also as one of several sources. */
+    default Job withPartitions(UnaryOperator<Scope.Partitions> change) {
+        return switch (this) {
+            case Scan job -> new Scan(job.tenant, job.task, job.scope.withPartitions(change), job.subset);
+            case Facts job -> new Facts(job.tenant, job.task, job.scope.withPartitions(change));
+            case Join job -> new Join(job.tenant, job.task, job.scope.withPartitions(change));
+            case FindSplit job -> new FindSplit(job.tenant, job.task, job.scope.withPartitions(change));
+            case Recent job -> new Recent(job.tenant, job.task, change.apply(job.scope));
+            case Lookup job -> new Lookup(job.tenant, job.task, job.scope.withPartitions(change));
+            case Index job -> job;
+        };
     }
 
     /**
      * Whether it reads columns of many spans here, which keeps a processor busy. Other jobs mostly
      * wait: for a live-store, or for a few pages.
      */
-    public boolean isScan() {
-        return !(task instanceof Task.OfTraces || task instanceof IndexTask || scope instanceof Scope.Partitions);
+    default boolean isScan() {
+        return switch (this) {
+            case Scan _, Facts _, Join _, FindSplit _ -> scope().partitionCount() == 0;
+            case Index _, Recent _, Lookup _ -> false;
+        };
     }
 
     /** Whether several partitions share it, which could have a job each. */
-    public boolean isSplittable() {
-        return scope.partitionCount() > 1;
+    default boolean isSplittable() {
+        return scope().partitionCount() > 1;
     }
 
     /** The features that a process needs to run it. None for the jobs that version 0.8 knows. */
-    public Set<JobFeature> requiredFeatures() {
-        return switch (task) {
-            case IndexTask.Sum sum when sum.query() instanceof SumsQuery.Times ->
+    default Set<JobFeature> requiredFeatures() {
+        return switch (this) {
+            case Index(_, IndexTask.Sum sum, _) when sum.query() instanceof SumsQuery.Times ->
                     Set.of(JobFeature.INDEX_JOBS, JobFeature.BLOCK_TIMES);
-            case IndexTask<?> _ -> Set.of(JobFeature.INDEX_JOBS);
-            case JoinTask _ -> Set.of(JobFeature.RANGE_JOINS);
-            default -> Set.of();
+            case Index _ -> Set.of(JobFeature.INDEX_JOBS);
+            case Join _ -> Set.of(JobFeature.RANGE_JOINS);
+            case Scan _, Facts _, FindSplit _, Recent _, Lookup _ -> Set.of();
         };
     }
 }

@@ -35,7 +35,7 @@ public final class JoinTask implements Task<Answer.Joined> {
     }
 
     /** As {@link FactTask#key}. The query also determines which row groups of a block are read. */
-    public Object key() {
-        return digest.get();
+    public TaskKey key() {
+        return TaskKey.of(digest.get());
     }
 }

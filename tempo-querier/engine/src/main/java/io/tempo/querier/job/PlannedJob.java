@@ -1,7 +1,8 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.model.TenantId;
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.model.TraceIds;
 
 import java.util.Comparator;
 import java.util.List;
@@ -27,16 +28,14 @@ public record PlannedJob(Job job, String source, long startNanos, long endNanos)
         return new PlannedJob(job, source, Long.MIN_VALUE, Long.MAX_VALUE);
     }
 
-    /** A job on row groups of one block. */
+    /** A job on row groups of one block, or on partitions of the span log. */
     public static PlannedJob of(Job job) {
+        if (job.scope() instanceof Scope.Partitions partitions) {
+            return ofAnyTime(job, partitions.name());
+        }
         BlockMeta meta = job.scope().block().orElseThrow();
         String source = meta.blockId().toString();
         return new PlannedJob(job, source, meta.startNanos(), meta.startsByNanos());
-    }
-
-    /** A job on partitions of the span log. */
-    public static PlannedJob of(Scope.Partitions partitions, TenantId tenant, Task<?> task) {
-        return ofAnyTime(new Job(tenant, task, partitions), partitions.name());
     }
 
     /**
@@ -55,7 +54,7 @@ public record PlannedJob(Job job, String source, long startNanos, long endNanos)
         return IntStream.range(0, parts)
                 .mapToObj(i -> all.numbers().subList(i * count / parts, (i + 1) * count / parts))
                 .map(some -> new Scope.Partitions(some, all.stored()))
-                .map(some -> ofAnyTime(job.on(some), some.name()))
+                .map(some -> of(job.withPartitions(_ -> some)))
                 .toList();
     }
 
@@ -64,30 +63,28 @@ public record PlannedJob(Job job, String source, long startNanos, long endNanos)
         return Math.max(1, job.scope().partitionCount());
     }
 
-    /** Another task on the same data. */
-    public PlannedJob with(Task<?> task) {
-        Job other = new Job(job.tenant(), task, job.scope(), job.subset());
+    /** A changed form of the job, on data of the same times. */
+    public PlannedJob with(Job other) {
         return new PlannedJob(other, source, startNanos, endNanos);
     }
 
-    /** The same job on some of its traces. */
-    public PlannedJob with(TraceSubset subset) {
-        Job some = new Job(job.tenant(), job.task(), job.scope(), subset);
-        return new PlannedJob(some, source, startNanos, endNanos);
+    /** The data of a job that has one {@link Scope.Source}. */
+    public SourceSlice slice() {
+        return new SourceSlice(job.tenant(), (Scope.Source) job.scope(), new Bounds(startNanos, endNanos), TraceIds.NONE);
     }
 
     /**
      * A job for each of the blocks that share this one, which have one row group each; or itself.
      */
     public List<PlannedJob> byBlock() {
-        return job.scope() instanceof Scope.Places sources
-                ? sources.blocks().stream().map(this::alone).toList()
+        return job instanceof Job.Scan scan && scan.scope() instanceof Scope.Places sources
+                ? sources.blocks().stream().map(meta -> alone(scan, meta)).toList()
                 : List.of(this);
     }
 
-    private PlannedJob alone(BlockMeta meta) {
+    private PlannedJob alone(Job.Scan scan, BlockMeta meta) {
         return new PlannedJob(
-                job.on(new Scope.StoredBlock(meta, 0, 1)),
+                new Job.Scan(scan.tenant(), scan.task(), new Scope.StoredBlock(meta, 0, 1), scan.subset()),
                 meta.blockId().toString(),
                 meta.startNanos(),
                 Math.min(endNanos, meta.startsByNanos()));

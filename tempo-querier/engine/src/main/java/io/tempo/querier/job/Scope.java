@@ -2,14 +2,17 @@ package io.tempo.querier.job;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.search.Stripes;
+import io.tempo.core.model.TenantId;
 import io.tempo.core.peers.Member;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
+import io.tempo.core.split.SourceId;
 
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -33,10 +36,12 @@ public sealed interface Scope {
 
     /** Whether all of it is blocks in object storage, which never change. */
     default boolean isStored() {
-        if (this instanceof Shares all) {
-            return all.shares().stream().allMatch(share -> share.source().isStored());
-        }
-        return this instanceof StoredBlock || this instanceof Places && !isOfView();
+        return switch (this) {
+            case StoredBlock _ -> true;
+            case Places places -> places.recent().isEmpty();
+            case Shares all -> all.shares().stream().allMatch(share -> share.source().isStored());
+            case Live _, LocalBlock _, Partitions _ -> false;
+        };
     }
 
     /** The one block, local or stored, of which it has row groups. */
@@ -53,8 +58,40 @@ public sealed interface Scope {
         return this instanceof Partitions partitions ? partitions.numbers().size() : 0;
     }
 
+    /** The same data with a change of all partitions in it. */
+    default Scope withPartitions(UnaryOperator<Partitions> change) {
+        return this;
+    }
+
+    /** One source of spans, or some row groups of it. */
+    sealed interface Source extends Scope {
+
+        /** Equal for all row groups of the source. */
+        default SourceId id(TenantId tenant) {
+            return switch (this) {
+                case Live live -> new SourceId.Block(tenant, live.part().blockId());
+                case LocalBlock local -> new SourceId.Block(tenant, local.part().blockId());
+                case StoredBlock stored -> new SourceId.Block(tenant, stored.meta().blockId());
+                case Partitions partitions -> new SourceId.Partitions(tenant, partitions.numbers());
+            };
+        }
+
+        @Override
+        default Source withPartitions(UnaryOperator<Partitions> change) {
+            return this;
+        }
+    }
+
+    /** Whole sources, in which traces can be looked up by their ids. */
+    sealed interface Whole extends Scope {
+        @Override
+        default Whole withPartitions(UnaryOperator<Partitions> change) {
+            return this;
+        }
+    }
+
     /** Spans in memory. */
-    record Live(LivePart part) implements Scope {}
+    record Live(LivePart part) implements Source {}
 
     /**
      * Row groups of a block on the local disk.
@@ -62,7 +99,7 @@ public sealed interface Scope {
      * @param fromRowGroup first
      * @param toRowGroup the one after the last
      */
-    record LocalBlock(BlockPart part, int fromRowGroup, int toRowGroup) implements Scope {}
+    record LocalBlock(BlockPart part, int fromRowGroup, int toRowGroup) implements Source {}
 
     /**
      * Row groups of a block in object storage.
@@ -72,7 +109,7 @@ public sealed interface Scope {
      * @param stripes of each row group; an index has shown that the other rows do not match
      */
     record StoredBlock(BlockMeta meta, int fromRowGroup, int toRowGroup, Stripes stripes)
-            implements Scope {
+            implements Source {
 
         /** Whole row groups. */
         public StoredBlock(BlockMeta meta, int fromRowGroup, int toRowGroup) {
@@ -90,7 +127,7 @@ public sealed interface Scope {
      * @param peer the instance whose recent data this is, as its only partition; empty with Kafka
      */
     record Partitions(List<Integer> numbers, StoredBlocks stored, Optional<Member> peer)
-            implements Scope {
+            implements Source, Whole {
 
         public Partitions {
             numbers = List.copyOf(numbers);
@@ -115,6 +152,11 @@ public sealed interface Scope {
             return new Partitions(numbers, StoredBlocks.NONE, peer);
         }
 
+        @Override
+        public Partitions withPartitions(UnaryOperator<Partitions> change) {
+            return change.apply(this);
+        }
+
         /** As they are named in reports and errors. */
         public String name() {
             if (peer.isPresent()) {
@@ -128,7 +170,7 @@ public sealed interface Scope {
     }
 
     /** Whole sources: those that are asked for traces by their ids, or small blocks. */
-    record Places(List<RecentPart> recent, List<BlockMeta> blocks) implements Scope {
+    record Places(List<RecentPart> recent, List<BlockMeta> blocks) implements Whole {
 
         /** As several blocks are named in reports. */
         public static String name(List<BlockMeta> blocks) {
@@ -149,6 +191,11 @@ public sealed interface Scope {
 
         public Shares {
             shares = List.copyOf(shares);
+        }
+
+        @Override
+        public Shares withPartitions(UnaryOperator<Partitions> change) {
+            return new Shares(shares.stream().map(one -> one.on(one.source().withPartitions(change))).toList());
         }
 
         /** Whether there is nothing to join. */

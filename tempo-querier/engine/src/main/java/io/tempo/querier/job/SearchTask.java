@@ -258,8 +258,8 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
     }
 
     @Override
-    public Object key() {
-        return List.of("search", question, limits.traces(), limits.spansPerSpanSet(), after, positionsFrom);
+    public TaskKey key() {
+        return TaskKey.of("search", question, limits.traces(), limits.spansPerSpanSet(), after, positionsFrom);
     }
 
     @Override

@@ -124,10 +124,10 @@ public boolean isOfSubset() { return subset < 1; }
     }
 
     @Override
-    public Object key() {
+    public TaskKey key() {
         MetricsRequest request = plan.request();
         long step = request.instant() ? 0 : request.axis().stepNanos();
-        return List.of("series", query, step, request.maxExemplars(), wholeSides);
+        return TaskKey.of("series", query, step, request.maxExemplars(), wholeSides);
     }
 
     /** A row group's part of the sample, by its part of the time range. */

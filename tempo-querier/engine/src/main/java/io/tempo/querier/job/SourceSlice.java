@@ -9,6 +9,7 @@ import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.split.FragmentSource;
+import io.tempo.core.split.SourceId;
 
 import java.util.List;
 import java.util.Optional;
@@ -19,7 +20,7 @@ import java.util.Optional;
  * @param source a whole block, spans in memory, or partitions of the span log
  * @param times of its spans, in unix nanoseconds
  */
-public record SourceSlice(TenantId tenant, Scope source, Bounds times, TraceIds traces) {
+public record SourceSlice(TenantId tenant, Scope.Source source, Bounds times, TraceIds traces) {
     public static SourceSlice of(TenantId tenant, BlockMeta block) {
         return new SourceSlice(
                 tenant,
@@ -29,7 +30,7 @@ public record SourceSlice(TenantId tenant, Scope source, Bounds times, TraceIds 
     }
 
     public static SourceSlice of(TenantId tenant, RecentPart part) {
-        Scope source =
+        Scope.Source source =
                 switch (part) {
                     case LivePart live -> new Scope.Live(live);
                     case BlockPart block -> new Scope.LocalBlock(block, 0, block.rowGroupCount());
@@ -42,6 +43,21 @@ public record SourceSlice(TenantId tenant, Scope source, Bounds times, TraceIds 
         return new SourceSlice(tenant, source, times, some);
     }
 
+    /** The same traces and times in a changed form of the source. */
+    public SourceSlice on(Scope.Source other) {
+        return new SourceSlice(tenant, other, times, traces);
+    }
+
+    /** Equal for all slices of a source. */
+    public SourceId id() {
+        return source.id(tenant);
+    }
+
+    /** Whether it is a local or a stored block. */
+    public boolean isBlock() {
+        return source.block().isPresent();
+    }
+
     /** The block, if it is in object storage. */
     public Optional<BlockMeta> stored() {
         return source instanceof Scope.StoredBlock block
@@ -52,24 +68,6 @@ public record SourceSlice(TenantId tenant, Scope source, Bounds times, TraceIds 
     /** The hash range of its traces; {@link HashRange#ALL} unless it is a stored block. */
     public HashRange hashRange() {
         return stored().map(BlockMeta::hashRange).orElse(HashRange.ALL);
-    }
-
-    /** Equal for all shares of a source. */
-    public Object key() {
-        return keyOf(tenant, source);
-    }
-
-    /** The {@link #key} of the source of which a scope has some or all. */
-    public static Object keyOf(TenantId tenant, Scope scope) {
-        return List.of(
-                tenant,
-                switch (scope) {
-                    case Scope.StoredBlock stored -> stored.meta().blockId();
-                    case Scope.LocalBlock local -> local.part().blockId();
-                    case Scope.Partitions partitions -> partitions.numbers();
-                    case Scope.Live live -> live.part().blockId();
-                    case Scope.Places _, Scope.Shares _ -> scope;
-                });
     }
 
     /** The times of all of some sources, at least one. */

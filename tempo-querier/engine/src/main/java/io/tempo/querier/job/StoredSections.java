@@ -4,7 +4,6 @@ import com.google.common.base.Suppliers;
 
 import io.tempo.querier.job.StoredBlocks.Naming;
 
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -52,11 +51,13 @@ public final class StoredSections {
 
     /** A job as it is sent to another process first; unchanged if it needs no names. */
     public static Job firstAttempt(Job job) {
-        if (job.scope() instanceof Scope.Shares all) {
-            return job.on(
-                    new Scope.Shares(all.shares().stream().map(StoredSections::named).toList()));
-        }
-        return job.on(withHeld(job.scope(), StoredBlocks.NONE.withNaming(Naming.NOT_YET)));
+        // The query has just asked the partitions of a join. If a stored section is read all the
+        // same, its traces are taken for split ones, whose repeated spans count once.
+        StoredBlocks unknown =
+                job.scope() instanceof Scope.Shares
+                        ? StoredBlocks.NONE
+                        : StoredBlocks.NONE.withNaming(Naming.NOT_YET);
+        return job.withPartitions(scope -> withHeld(scope, unknown));
     }
 
     /**
@@ -66,8 +67,10 @@ public final class StoredSections {
      * @param attempts how many there were
      */
     public static Optional<Job> nextAttempt(Job job, Job sent, int attempts, JobResult result) {
-        if (job.task() instanceof JoinTask && job.scope() instanceof Scope.Shares all) {
-            return attempts == 1 ? withAllNames(all, result).map(job::on) : Optional.empty();
+        if (job instanceof Job.Join) {
+            Job named =
+                    attempts == 1 ? job.withPartitions(scope -> withAllNames(scope, result)) : job;
+            return Optional.of(named).filter(other -> !other.equals(job));
         }
         if (!(sent.scope() instanceof Scope.Partitions asked)
                 || asked.stored().naming() == Naming.ALL) {
@@ -76,25 +79,10 @@ public final class StoredSections {
         StoredSections sections =
                 ((Scope.Partitions) job.scope()).stored().onDemand().orElseThrow();
         return sections.namesAfter(asked, attempts, result)
-                .map(names -> job.on(new Scope.Partitions(asked.numbers(), names)));
-    }
-
-    /** A join counts a stored section twice if a live-store has read it, so it must run again. */
-    private static Optional<Scope> withAllNames(Scope.Shares join, JobResult result) {
-        List<SourceSlice> named = new ArrayList<>();
-        boolean readStored = false;
-        for (SourceSlice share : join.shares()) {
-            Scope source = share.source();
-            if (source instanceof Scope.Partitions scope && scope.stored().onDemand().isPresent()) {
-                StoredSections sections = scope.stored().onDemand().orElseThrow();
-                if (result.sections().orElse(List.of()).stream().anyMatch(sections.stored)) {
-                    readStored = true;
-                    source = new Scope.Partitions(scope.numbers(), sections.all.get());
-                }
-            }
-            named.add(new SourceSlice(share.tenant(), source, share.times(), share.traces()));
-        }
-        return readStored ? Optional.of(new Scope.Shares(named)) : Optional.empty();
+                .map(
+                        names ->
+                                job.withPartitions(
+                                        _ -> new Scope.Partitions(asked.numbers(), names)));
     }
 
     private Optional<StoredBlocks> namesAfter(
@@ -114,24 +102,29 @@ public final class StoredSections {
         return Optional.of(attempts < MOST_ATTEMPTS ? next : all.get());
     }
 
-    /**
-     * Names the blocks that the live-stores are known to hold, or else the {@code unknown} ones.
-     */
-    private static Scope withHeld(Scope source, StoredBlocks unknown) {
-        if (!(source instanceof Scope.Partitions scope) || scope.stored().onDemand().isEmpty()) {
-            return source;
-        }
-        StoredSections sections = scope.stored().onDemand().orElseThrow();
-        return new Scope.Partitions(
-                scope.numbers(), sections.held.getOrDefault(scope.numbers(), unknown));
+    /** A join counts a stored section twice if a live-store has read it, so it must run again. */
+    private static Scope.Partitions withAllNames(Scope.Partitions scope, JobResult result) {
+        return scope.stored()
+                .onDemand()
+                .filter(
+                        sections ->
+                                result.sections().orElse(List.of()).stream()
+                                        .anyMatch(sections.stored))
+                .map(sections -> new Scope.Partitions(scope.numbers(), sections.all.get()))
+                .orElse(scope);
     }
 
     /**
-     * The query has just asked these partitions. If a stored section is read all the same, its
-     * traces are taken for split ones, whose repeated spans count once.
+     * Names the blocks that the live-stores are known to hold, or else the {@code unknown} ones.
      */
-    private static SourceSlice named(SourceSlice share) {
-        Scope source = withHeld(share.source(), StoredBlocks.NONE);
-        return new SourceSlice(share.tenant(), source, share.times(), share.traces());
+    private static Scope.Partitions withHeld(Scope.Partitions scope, StoredBlocks unknown) {
+        return scope.stored()
+                .onDemand()
+                .map(
+                        sections ->
+                                new Scope.Partitions(
+                                        scope.numbers(),
+                                        sections.held.getOrDefault(scope.numbers(), unknown)))
+                .orElse(scope);
     }
 }

@@ -8,7 +8,6 @@ import io.tempo.core.search.SearchRequest;
 import io.tempo.core.search.TagNames;
 import io.tempo.core.traceql.engine.SearchStats;
 
-import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 
@@ -47,8 +46,8 @@ public record TagNamesTask(
     }
 
     @Override
-    public Object key() {
-        return List.of("names", scopes, filter.text(), limitPerScope, maxBytes);
+    public TaskKey key() {
+        return TaskKey.of("names", scopes, filter.text(), limitPerScope, maxBytes);
     }
 
     @Override

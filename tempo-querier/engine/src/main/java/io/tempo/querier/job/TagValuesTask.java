@@ -9,7 +9,6 @@ import io.tempo.core.search.TagValues;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.engine.SearchStats;
 
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -57,8 +56,8 @@ public record TagValuesTask(
     }
 
     @Override
-    public Object key() {
-        return List.of("values", field.text(), filter.text(), limit, maxBytes);
+    public TaskKey key() {
+        return TaskKey.of("values", field.text(), filter.text(), limit, maxBytes);
     }
 
     @Override

@@ -80,7 +80,7 @@ public sealed interface Task<A extends Answer>
         }
 
         /** What is asked, apart from the window: equal for tasks that ask the same. */
-        Object key();
+        TaskKey key();
 
         /**
          * Begins an answer.
@@ -129,11 +129,15 @@ public sealed interface Task<A extends Answer>
 
         /** The answer without data. */
         default Answer nothing() {
-            return this instanceof ReadRecent
-                    ? new Answer.Spans(TracesData.getDefaultInstance(), Optional.empty(), false)
-                    : Answer.Ids.NONE;
+            return switch (this) {
+                case ReadRecent _ -> new Answer.Spans(TracesData.getDefaultInstance(), Optional.empty(), false);
+                case FindSplit _, ListRecent _ -> Answer.Ids.NONE;
+            };
         }
     }
+
+    /** Such a step that only a live-store can take. */
+    sealed interface OfRecent<A extends Answer> extends OfParts<A> {}
 
     /**
      * Finds the split traces among {@link Scope.Shares}.
@@ -167,7 +171,7 @@ public sealed interface Task<A extends Answer>
      * @param idsIn if present, the ids of its traces in this range. Version 0.8 returns all
      * @param withRanges whether to measure the hash ranges of its traces. Version 0.8 does not
      */
-    record ListRecent(Optional<HashRange> idsIn, boolean withRanges) implements OfParts<Answer.Ids> {
+    record ListRecent(Optional<HashRange> idsIn, boolean withRanges) implements OfRecent<Answer.Ids> {
         public static final ListRecent TIMES = new ListRecent(Optional.empty(), false);
         public static final ListRecent RANGES = new ListRecent(Optional.empty(), true);
     }
@@ -176,5 +180,5 @@ public sealed interface Task<A extends Answer>
      * Asks a live-store for all its spans of some traces. If these are too many, the answer has
      * none, and a {@code next}.
      */
-    record ReadRecent(TraceIds ids) implements OfParts<Answer.Spans> {}
+    record ReadRecent(TraceIds ids) implements OfRecent<Answer.Spans> {}
 }

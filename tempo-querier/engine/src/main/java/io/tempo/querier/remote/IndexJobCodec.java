@@ -76,8 +76,8 @@ final class IndexJobCodec {
     }
 
     /** Wraps the task of a scan, so that the codecs of jobs and results can carry it. */
-    static Job jobWith(Task<?> task, TenantId tenant) {
-        return new Job(tenant, task, new Scope.Places(List.of(), List.of()));
+    static Job jobWith(Task.OfTables<?> task, TenantId tenant) {
+        return new Job.Scan(tenant, task, new Scope.Places(List.of(), List.of()));
     }
 
     private static IndexMessage.Builder encode(SumsQuery<?> query, IndexMessage.Builder message) {

@@ -13,6 +13,7 @@ import io.tempo.core.jobs.ReadOutlineMessage;
 import io.tempo.core.jobs.ReadTraceMessage;
 import io.tempo.core.jobs.SearchMessage;
 import io.tempo.core.jobs.SeriesMessage;
+import io.tempo.core.jobs.SplitMessage;
 import io.tempo.core.jobs.StoredBlockMessage;
 import io.tempo.core.jobs.StoredBlocksMessage;
 import io.tempo.core.jobs.TagNamesMessage;
@@ -222,8 +223,27 @@ final class JobCodec {
      * @throws IllegalArgumentException if it is none
      */
     static Job decode(JobMessage message) {
-        Job job = new Job(new TenantId(message.getTenant()), task(message), scope(message));
-        return message.hasSplit() ? SplitCodec.decode(message, job) : job;
+        SplitMessage split = message.getSplit();
+        Task<?> task = SplitCodec.task(split).orElseGet(() -> task(message));
+        Scope scope = split.getSharesCount() > 0 ? SplitCodec.shares(message) : scope(message);
+        TenantId tenant = new TenantId(message.getTenant());
+        return switch (task) {
+            case Task.OfTables<?> scan -> new Job.Scan(tenant, scan, scope, SplitCodec.subset(split));
+            case FactTask facts -> new Job.Facts(tenant, facts, expect(Scope.Source.class, scope));
+            case JoinTask join -> new Job.Join(tenant, join, expect(Scope.Shares.class, scope));
+            case IndexTask<?> index -> new Job.Index(tenant, index, expect(Scope.Places.class, scope));
+            case Task.FindSplit find -> new Job.FindSplit(tenant, find, expect(Scope.Shares.class, scope));
+            case Task.OfRecent<?> recent -> new Job.Recent(tenant, recent, expect(Scope.Partitions.class, scope));
+            case Task.OfTraces<?> lookup -> new Job.Lookup(tenant, lookup, expect(Scope.Whole.class, scope));
+        };
+    }
+
+    static <S extends Scope> S expect(Class<S> kind, Scope scope) {
+        if (!kind.isInstance(scope)) {
+            throw new IllegalArgumentException(
+                    "its task does not fit its scope: expected " + kind.getSimpleName() + ", got " + scope.getClass().getSimpleName());
+        }
+        return kind.cast(scope);
     }
 
     private static Task<?> task(JobMessage message) {

@@ -96,7 +96,10 @@ public final class PeerJobs implements JobRunner {
                             .withOlder(StoredBlocks.of(outcome.getOlderBlocks()).named());
             return more.isEmpty()
                     ? AnswerCodec.decode(outcome.getDone(), job)
-                    : ask(member, job.on(new Scope.Partitions(member, more.get())), control);
+                    : ask(
+                            member,
+                            job.withPartitions(_ -> new Scope.Partitions(member, more.get())),
+                            control);
         }
         JobFailed failure = outcome.getFailed();
         AnswerCodec.throwIfFinal(failure);

@@ -74,31 +74,35 @@ final class SplitCodec {
         message.setSplit(split);
     }
 
-    /** Completes the job that the rest of a message is. */
-    static Job decode(JobMessage message, Job plain) {
-        SplitMessage split = message.getSplit();
+    /** Returns the task that replaces that of the rest of a message, if there is one. */
+    static Optional<Task<?>> task(SplitMessage split) {
         HashRange range = HashRange.ofText(split.getHashRange());
-        Task<?> task =
-                switch (split.getTaskCase()) {
-                    case FIND_SPLIT ->
+        return switch (split.getTaskCase()) {
+            case FIND_SPLIT ->
+                    Optional.of(
                             new Task.FindSplit(
                                     split.getFindSplit().getTargets(),
                                     split.getFindSplit().getMaxParts(),
-                                    range);
-                    case LIST_RECENT ->
+                                    range));
+            case LIST_RECENT ->
+                    Optional.of(
                             new Task.ListRecent(
                                     Optional.of(range).filter(_ -> split.getListRecent()),
-                                    split.getWithRanges());
-                    case READ_RECENT -> new Task.ReadRecent(ids(split.getReadRecent()));
-                    case TASK_NOT_SET -> plain.task();
-                };
-        List<SourceSlice> shares =
-                split.getSharesList().stream().map(share -> decode(share, message)).toList();
-        return new Job(
-                plain.tenant(),
-                task,
-                shares.isEmpty() ? plain.scope() : new Scope.Shares(shares),
-                new TraceSubset(ids(split.getWithout()), split.getJoinsRecent()));
+                                    split.getWithRanges()));
+            case READ_RECENT -> Optional.of(new Task.ReadRecent(ids(split.getReadRecent())));
+            case TASK_NOT_SET -> Optional.empty();
+        };
+    }
+
+    static Scope.Shares shares(JobMessage job) {
+        return new Scope.Shares(
+                job.getSplit().getSharesList().stream().map(share -> decode(share, job)).toList());
+    }
+
+    static TraceSubset subset(SplitMessage split) {
+        return split.equals(SplitMessage.getDefaultInstance())
+                ? TraceSubset.ALL
+                : new TraceSubset(ids(split.getWithout()), split.getJoinsRecent());
     }
 
     private static SourceSlice decode(SplitMessage.Share share, JobMessage job) {
@@ -108,7 +112,7 @@ final class SplitCodec {
                         .build();
         return new SourceSlice(
                 new TenantId(source.getTenant()),
-                JobCodec.scope(source),
+                JobCodec.expect(Scope.Source.class, JobCodec.scope(source)),
                 AnswerCodec.bounds(share.getTimes()),
                 ids(share.getTraces()));
     }

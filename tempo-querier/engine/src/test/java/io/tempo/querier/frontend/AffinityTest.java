@@ -12,7 +12,7 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
-import io.tempo.querier.job.Task;
+import io.tempo.querier.job.SearchTask;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -50,9 +50,11 @@ final class AffinityTest {
         public void dismiss() {}
     }
 
+    private static final SearchTask TASK = FrontendKit.search("{ }", 1);
+
     private static PlannedJob job(int number) {
         Scope scope = FrontendKit.rowGroup(number / 6, number % 6);
-        return PlannedJob.of(new Job(new TenantId("t"), new Task.FindTraces(List.of()), scope));
+        return PlannedJob.of(new Job.Scan(new TenantId("t"), TASK, scope));
     }
 
     /** Runs the jobs in a new frontend; the querier named {@code stuck} ends its jobs last. */

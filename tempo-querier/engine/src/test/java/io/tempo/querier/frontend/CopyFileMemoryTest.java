@@ -28,7 +28,7 @@ final class CopyFileMemoryTest {
     private final Random random = new Random(1);
 
     @Test
-    void excerptsThatExceedTheMemoryDoNotRefuseAQuery() throws Exception {
+    void copyFilesThatExceedTheMemoryDoNotRefuseAQuery() throws Exception {
         IndexKit kit = new IndexKit();
         for (boolean isRoot : new boolean[] {true, false}) {
             TestSpans spans = backgroundTraces();
@@ -54,7 +54,7 @@ final class CopyFileMemoryTest {
         try (IndexKit.Server tight = kit.server(pool);
                 IndexKit.Server ample = kit.server()) {
             assertThat(indexReads(ample, task))
-                    .as("reads of indexes when the excerpts fit into memory")
+                    .as("reads of indexes when the copy files fit into memory")
                     .isGreaterThan(indexReads(tight, task));
         }
     }

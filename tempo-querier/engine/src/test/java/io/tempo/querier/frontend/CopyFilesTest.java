@@ -107,7 +107,7 @@ final class CopyFilesTest {
     }
 
     @Test
-    void excerptsSpareTheReadsOfScatteredPages() throws Exception {
+    void copyFilesSpareTheReadsOfScatteredPages() throws Exception {
         kit.indexAll();
         long joined = heatMap("").work().work().bytes();
         long searched = search(FAILED).work().work().bytes();
@@ -120,14 +120,14 @@ final class CopyFilesTest {
     }
 
     @Test
-    void exceptionsAreReadFromTheExcerpts() throws Exception {
+    void exceptionsAreReadFromTheCopyFiles() throws Exception {
         index(_ -> true);
 
         for (String query : EXCEPTIONS) {
             SearchAnswer answer = search(query);
             assertThat(answer.work().work().steps())
                     .as(query)
-                    .containsOnlyKeys("narrowed by exceptions, read from the excerpt");
+                    .containsOnlyKeys("narrowed by exceptions, read from the trace copies");
             assertThat(answer.traces())
                     .hasSize(2 * TRACES / 150)
                     .isEqualTo(search(query + " with (index=false)").traces());
@@ -135,14 +135,14 @@ final class CopyFilesTest {
     }
 
     @Test
-    void splitTracesThatAnExcerptLacksAreReadFromTheBlock() throws Exception {
+    void splitTracesThatACopyFileLacksAreReadFromTheBlock() throws Exception {
         index(id -> id.low() % 2 == 0);
 
         assertAnswersOfAScan();
     }
 
     @Test
-    void aDamagedExcerptChangesNoAnswer() throws Exception {
+    void aDamagedCopyFileChangesNoAnswer() throws Exception {
         index(_ -> true);
         for (BlockMeta block : kit.live) {
             String key = BlockStore.key(IndexKit.TENANT, block.blockId(), BlockStore.SPAN_INDEX);

@@ -49,6 +49,7 @@ import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
 import io.tempo.querier.job.TraceOutline;
+import io.tempo.querier.remote.MemoryPart;
 import io.tempo.querier.sources.RecentSource;
 
 import java.io.ByteArrayOutputStream;
@@ -478,5 +479,15 @@ public final class FrontendKit {
                         1, 1, 1, rowGroup + 1, 1, 1, List.of(), 1, List.of(), List.of(), 0,
                         HashRange.ALL);
         return new Scope.StoredBlock(meta, rowGroup, rowGroup + 1);
+    }
+
+    /** A block in which traces are looked up; it has no files. */
+    static Scope.Places storedPlace() {
+        return new Scope.Places(List.of(), List.of(rowGroup(0, 0).block().orElseThrow()));
+    }
+
+    /** Spans of the query's view in which traces are looked up. */
+    static Scope.Places livePlace() {
+        return new Scope.Places(List.of(new MemoryPart(new UUID(0, 0), null)), List.of());
     }
 }

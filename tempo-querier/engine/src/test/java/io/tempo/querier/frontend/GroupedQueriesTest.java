@@ -26,6 +26,8 @@ import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
+import io.tempo.querier.plan.ReadPlanner;
+import io.tempo.querier.plan.TestBudgets;
 import io.tempo.querier.remote.Wire;
 import io.tempo.querier.sources.SourceOpener;
 import io.tempo.querier.sources.Sources;
@@ -121,7 +123,7 @@ final class GroupedQueriesTest {
     }
 
     private static QueryFrontend.TagAnswer<TagValues> values(
-            IndexKit.Server server, String tag, int limit, boolean usesIndex, ScanBudget budget)
+            IndexKit.Server server, String tag, int limit, boolean usesIndex, ReadPlanner budget)
             throws InterruptedException {
         var task =
                 new TagValuesTask(
@@ -160,7 +162,7 @@ final class GroupedQueriesTest {
                         .trace(),
                 search(server, scanned("{ span.pod = \"pod-9-7\" }", usesIndex), START, END),
                 server.frontend.tagNames(FrontendKit.query(), names, unwanted()).found().names(),
-                values(server, "resource.service.name", 0, usesIndex, ScanBudget.OF_TAGS)
+                values(server, "resource.service.name", 0, usesIndex, ReadPlanner.DEFAULT)
                         .found()
                         .sorted());
     }
@@ -300,7 +302,7 @@ final class GroupedQueriesTest {
         }
         kit.indexInGroups(GROUP, ROOMY);
         try (IndexKit.Server server = kit.server()) {
-            assertThat(values(server, "span.pod", 0, true, ScanBudget.OF_TAGS).found().sorted())
+            assertThat(values(server, "span.pod", 0, true, ReadPlanner.DEFAULT).found().sorted())
                     .hasSize(12 * 900);
             assertThat(search(server, "{ span.pod =~ \"node-.*\" }", START - DAY, END)).isEmpty();
             assertThat(server.reads.take()).noneMatch(key -> key.endsWith(BlockStore.DATA));
@@ -319,21 +321,21 @@ final class GroupedQueriesTest {
         kit.indexInGroups(GROUP, ROOMY);
         long stored = kit.live.stream().mapToLong(BlockMeta::size).sum();
         try (IndexKit.Server server = kit.server()) {
-            var all = values(server, "span.pod", 0, true, new ScanBudget(stored));
+            var all = values(server, "span.pod", 0, true, TestBudgets.forTags(stored));
             assertThat(all.found().sorted()).hasSize(12 * 2400);
             assertThat(all.work().unreadable()).isEmpty();
             assertThat(all.work().completedJobs()).isEqualTo(all.work().jobs());
 
-            var some = values(server, "span.pod", 0, true, new ScanBudget(stored / 4));
+            var some = values(server, "span.pod", 0, true, TestBudgets.forTags(stored / 4));
             assertThat(some.found().texts()).contains("pod-11-0").hasSizeBetween(2400, 6 * 2400);
             assertThat(some.work().unreadable()).singleElement().asString().contains("sample");
             assertThat(some.work().completedJobs()).isLessThan(some.work().jobs());
 
-            var limited = values(server, "span.pod", 200, true, new ScanBudget(stored / 4));
+            var limited = values(server, "span.pod", 200, true, TestBudgets.forTags(stored / 4));
             assertThat(limited.found().sorted()).hasSize(200);
             assertThat(limited.work().unreadable()).as("the limit has cut it").isEmpty();
 
-            var listed = values(server, "name", 0, true, new ScanBudget(1));
+            var listed = values(server, "name", 0, true, TestBudgets.forTags(1));
             assertThat(listed.found().sorted()).hasSize(4);
             assertThat(listed.work().unreadable()).isEmpty();
         }

@@ -219,7 +219,7 @@ final class IndexProperties {
             Set<ByteString> traces = new HashSet<>();
             for (Scope scope : scopes) {
                 JobResult result =
-                        server.querier.run(new Job(TENANT, task, scope), new PatientControl());
+                        server.querier.run(new Job.Scan(TENANT, task, scope), new PatientControl());
                 assertThat(result.work().unreadable()).isEmpty();
                 task.answerOf(result)
                         .traces()

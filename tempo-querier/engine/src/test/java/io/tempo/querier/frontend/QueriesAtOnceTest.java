@@ -123,14 +123,14 @@ final class QueriesAtOnceTest {
         }
 
         private PlannedJob job(int index, int kind) {
-            Scope scope =
+            Scope.Whole scope =
                     switch (kind) {
-                        case 0 -> new Scope.Live(null);
-                        case 1 -> FrontendKit.rowGroup(0, 0);
+                        case 0 -> FrontendKit.livePlace();
+                        case 1 -> FrontendKit.storedPlace();
                         default -> new Scope.Partitions(List.of(index), StoredBlocks.NONE);
                     };
-            Task<?> task = new Task.FindTraces(List.of(new TraceId(number + 1, index)));
-            return PlannedJob.ofAnyTime(new Job(new TenantId("t"), task, scope), "a place");
+            Task.FindTraces task = new Task.FindTraces(List.of(new TraceId(number + 1, index)));
+            return PlannedJob.ofAnyTime(new Job.Lookup(new TenantId("t"), task, scope), "a place");
         }
 
         private static int index(JobResult result) {
@@ -332,7 +332,7 @@ final class QueriesAtOnceTest {
     }
 
     @Test
-    void eachEndsAsItMust() throws Exception {
+    void concurrentQueriesEndWithTheirExpectedOutcomes() throws Exception {
         for (int i = 0; i < QUERIES; i++) {
             queries.add(new TestQuery(i));
         }

@@ -60,9 +60,9 @@ final class QueryRunTest {
         merged.add(job.job());
     }
 
-    private static PlannedJob job(Scope scope) {
+    private static PlannedJob job(Scope.Whole scope) {
         return PlannedJob.ofAnyTime(
-                new Job(new TenantId("t"), new Task.FindTraces(List.of()), scope), "a place");
+                new Job.Lookup(new TenantId("t"), new Task.FindTraces(List.of()), scope), "a place");
     }
 
     private static List<PlannedJob> jobs(int count) {
@@ -347,7 +347,7 @@ final class QueryRunTest {
         CountDownLatch cancelled = new CountDownLatch(2);
         queue.connect(2, 2, 0, new TestWorker(given::add));
         List<PlannedJob> jobs =
-                List.of(job(new Scope.Live(null)), job(FrontendKit.rowGroup(0, 0)));
+                List.of(job(FrontendKit.livePlace()), job(FrontendKit.storedPlace()));
         CompletableFuture<Boolean> freeAtTheEnd =
                 run(
                                 new TestMerger((_, _) -> {}, false).plan(jobs, 2, 2),

@@ -226,12 +226,17 @@ final class WholeTraceProperties {
                 querier ->
                         (job, control) ->
                                 querier.run(
-                                        job.task() instanceof Task.FindSplit find
-                                                ? new Job(
+                                        job
+                                                        instanceof
+                                                        Job.FindSplit(
+                                                                _,
+                                                                Task.FindSplit find,
+                                                                Scope.Shares sources)
+                                                ? new Job.FindSplit(
                                                         TENANT,
                                                         new Task.FindSplit(
                                                                 find.targets(), 5, find.range()),
-                                                        job.scope())
+                                                        sources)
                                                 : job,
                                         control);
         try (IndexKit.Server server = kit.server()) {

@@ -14,6 +14,7 @@ import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
+import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.PatientControl;
@@ -37,7 +38,7 @@ final class JobExecutionTest {
 
     private static final JobMessage JOB =
             JobCodec.encode(
-                    new Job(
+                    new Job.Lookup(
                             new TenantId("t"),
                             new Task.FindTraces(List.of()),
                             new Scope.Places(List.of(), List.of())));
@@ -88,11 +89,22 @@ final class JobExecutionTest {
     }
 
     @Test
+    void aTaskThatDoesNotFitItsScopeIsRefused() {
+        Scope block = new Scope.StoredBlock(blockOf("t"), 0, 1);
+        JobMessage scan = JobCodec.encode(new Job.Scan(new TenantId("t"), FrontendKit.search("{ }", 1), block));
+        JobMessage lookup = scan.toBuilder().setFind(JOB.getFind()).build();
+
+        RecentJobOutcome.Builder outcome = new JobExecution(1 << 20).run(lookup, CONTROL, (job, control) -> null);
+
+        assertThat(outcome.getFailed().getMessage()).contains("does not fit its scope", "StoredBlock");
+    }
+
+    @Test
     void aJobKeepsItsStripes() {
         BlockMeta meta = blockOf("t");
         for (Stripes stripes : List.of(new Stripes(0, 1), new Stripes(4, 6), Stripes.ALL)) {
             Scope scope = new Scope.StoredBlock(meta, 1, 2, stripes);
-            Job job = new Job(new TenantId("t"), new Task.FindTraces(List.of()), scope);
+            Job job = new Job.Scan(new TenantId("t"), FrontendKit.search("{ }", 1), scope);
             assertThat(JobCodec.decode(JobCodec.encode(job)).scope()).isEqualTo(scope);
         }
     }
@@ -104,7 +116,7 @@ final class JobExecutionTest {
                         SourceSlice.of(new TenantId("a"), blockOf("a")),
                         SourceSlice.of(new TenantId("b"), blockOf("b")));
         Job job =
-                new Job(
+                new Job.FindSplit(
                         new TenantId("a"),
                         new Task.FindSplit(2, 100, HashRange.ALL),
                         new Scope.Shares(shares));
@@ -119,7 +131,7 @@ final class JobExecutionTest {
                 new SearchTask(
                         new SearchTask.Question.TraceQlQuery("{ }"),
                         new SearchTask.Limits(1, 10, 1, 1, 1 << 20));
-        Job job = new Job(new TenantId("t"), all, new Scope.Places(List.of(), List.of()));
+        Job job = new Job.Scan(new TenantId("t"), all, new Scope.Places(List.of(), List.of()));
         JobMessage.Builder message = JobCodec.encode(job).toBuilder();
         message.getSearchBuilder().addIds(ByteString.copyFrom(named.toBytes()));
 
@@ -136,7 +148,7 @@ final class JobExecutionTest {
             TagNamesTask task =
                     new TagNamesTask(
                             Set.of(AttributeScope.SPAN), SpanFilter.ALL, 0, 0, 1, 2, usesIndex);
-            Job job = new Job(new TenantId("t"), task, new Scope.Places(List.of(), List.of()));
+            Job job = new Job.Scan(new TenantId("t"), task, new Scope.Places(List.of(), List.of()));
             TagNamesTask decoded = (TagNamesTask) JobCodec.decode(JobCodec.encode(job)).task();
             assertThat(decoded.usesIndex()).isEqualTo(usesIndex);
         }

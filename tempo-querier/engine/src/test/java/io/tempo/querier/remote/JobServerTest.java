@@ -83,7 +83,7 @@ final class JobServerTest {
 
         @Override
         public Job job() {
-            return new Job(
+            return new Job.Lookup(
                     new TenantId("t"),
                     new Task.FindTraces(List.of()),
                     new Scope.Places(List.of(), List.of()));

@@ -60,7 +60,7 @@ final class ManySectionsTest extends LiveStoresFixture {
         StoredBlocks onDemand =
                 StoredBlocks.of(new StoredSections(all::contains, () -> all, new HashMap<>()));
         Job job =
-                new Job(
+                new Job.Lookup(
                         TenantId.SINGLE_TENANT,
                         new Task.FindTraces(List.of()),
                         new Scope.Partitions(List.of(0), onDemand));

@@ -145,7 +145,7 @@ final class SharedJobsTest extends LiveStoresFixture {
     }
 
     private static Job jobOn(Integer... partitions) {
-        return new Job(
+        return new Job.Lookup(
                 TenantId.SINGLE_TENANT,
                 new Task.FindTraces(List.of()),
                 new Scope.Partitions(List.of(partitions), StoredBlocks.NONE));

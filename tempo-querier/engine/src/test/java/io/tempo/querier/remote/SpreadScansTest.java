@@ -144,7 +144,7 @@ class SpreadScansTest {
                         List.of(),
                         0,
                         HashRange.ALL);
-        return new Job(tenant, FrontendKit.search("{}", 1), new Scope.StoredBlock(meta, 0, 1));
+        return new Job.Scan(tenant, FrontendKit.search("{}", 1), new Scope.StoredBlock(meta, 0, 1));
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.tempo.integration.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.app.GoldenBlock;
 import io.tempo.integration.TempoClient;
@@ -57,6 +58,34 @@ class ExplainTest {
         List<String> texts = new ArrayList<>();
         array.forEach(text -> texts.add(text.asText()));
         return texts;
+    }
+
+    private static List<String> reads(JsonNode report) {
+        List<String> reads = new ArrayList<>();
+        for (JsonNode read : report.path("plan").path("reads")) {
+            reads.add(read.path("data").asText() + ", " + read.path("coverage").asText() + ", " + read.path("join").asText());
+        }
+        return reads;
+    }
+
+    @Test
+    void showsThePlanOfTraceQl() throws Exception {
+        assertThat(reads(explain("{ status = error }", window))).containsExactly("spans, complete, after scan");
+        assertThat(reads(explain("{ } >> { status = error }", window))).containsExactly("spans, complete, before scan");
+        assertThat(reads(explain("{ } | rate()", window))).containsExactly("spans, complete, none");
+    }
+
+    @Test
+    void showsThePlanOfTheDiagnosisBesideItsResponse() throws Exception {
+        for (String route : List.of("requests", "errors", "changes", "map")) {
+            JsonNode explained = client.json("/api/" + route + "?explain=1" + window);
+            JsonNode report = ((ObjectNode) explained).remove("explain");
+
+            assertThat(reads(report)).as(route).contains("facts, complete, in frontend");
+            assertThat(report.path("totals").path("jobs").asInt()).as(route).isPositive();
+            assertThat(explained).as(route).isEqualTo(client.json("/api/" + route + "?explain=0" + window));
+        }
+        assertThat(reads(client.json("/api/incidents?explain=1" + window).path("explain"))).contains("facts, sums of day files, none");
     }
 
     @Test

@@ -30,6 +30,7 @@ import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
+import io.tempo.querier.plan.ReadBudget;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -89,10 +90,7 @@ class RecentFactsTest implements RecentPartitions, JobRunner {
                                 queries -> {
                                     DiagnosisSession session =
                                             new DiagnosisSession(
-                                                    queries,
-                                                    NOW,
-                                                    DiagnosisSession.Limits.DEFAULT,
-                                                    false);
+                                                    queries, NOW, ReadBudget.DEFAULT, false);
                                     ErrorGroups.report(session, RANGE, 10);
                                     ErrorGroups.report(
                                             session, RANGE.withQuery("{ name = `GET /` }"), 10);

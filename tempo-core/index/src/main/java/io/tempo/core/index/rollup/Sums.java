@@ -60,7 +60,7 @@ record Sums(List<Run> runs, boolean hasAllSections) implements Cacheable {
         return runs.isEmpty() ? 0 : runs.getLast().level + 1;
     }
 
-    /** The numbers of the sums of a level whose runs pass a test. */
+    /** Returns the indexes of the sums at one level whose ranges of blocks match a predicate. */
     BitSet matching(int level, Predicate<Run> test) {
         BitSet numbers = new BitSet();
         for (int s = 0; s < runs.size(); s++) {

@@ -11,6 +11,7 @@ import io.tempo.querier.frontend.context.Caller;
 import io.tempo.querier.frontend.context.Explanation;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryContext.Operation;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -44,8 +45,7 @@ final class IncidentSearch implements IncidentAlerts.Search {
                     new QueryContext(caller, Operation.SEARCH, "{ }", TIMEOUT, Explanation.NONE),
                     queries ->
                             poll(
-                                    new DiagnosisSession(
-                                            queries, now, DiagnosisSession.Limits.DEFAULT, false),
+                                    new DiagnosisSession(queries, now, ReadBudget.DEFAULT, false),
                                     endCutoff,
                                     minSeverity));
         } finally {

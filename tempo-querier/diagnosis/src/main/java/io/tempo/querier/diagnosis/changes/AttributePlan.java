@@ -5,7 +5,7 @@ import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
-import io.tempo.querier.diagnosis.traces.SampleLimit;
+import io.tempo.querier.plan.SampleLimit;
 
 import java.util.ArrayList;
 import java.util.Collections;

@@ -4,8 +4,8 @@ import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
 
 import io.tempo.querier.diagnosis.Operation;
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.Arrays;
 import java.util.Optional;

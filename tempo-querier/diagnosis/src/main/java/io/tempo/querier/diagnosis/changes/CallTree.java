@@ -17,8 +17,8 @@ import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.tempopb.TraceCall;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.querier.diagnosis.Operation;
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.WeightedTrace;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -14,14 +14,15 @@ import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.Operation;
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.HighCardinalityNames;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
-import io.tempo.querier.diagnosis.traces.SampleLimit;
 import io.tempo.querier.diagnosis.traces.ServiceNames;
+import io.tempo.querier.facts.ReportNumbers;
+import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.plan.SampleLimit;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -84,7 +85,7 @@ public final class Changes {
             throws InterruptedException {
         // A short side that is read completely would take the jobs that the long side needs.
         boolean isUneven = session.isLong(current) != session.isLong(baseline);
-        return isUneven ? SampleLimit.COMPARED.forced() : SampleLimit.COMPARED;
+        return isUneven ? ReadBudget.COMPARED_SAMPLE.forced() : ReadBudget.COMPARED_SAMPLE;
     }
 
     /** As the other {@code between}, with another limit on the blocks that each side reads. */
@@ -113,8 +114,10 @@ public final class Changes {
                 all.during(baseline.startSeconds(), baseline.endSeconds(), kinds));
     }
 
-    private Changes(FilteredTraces ofCurrent, FilteredTraces ofBaseline)
+    private Changes(FilteredTraces currentTraces, FilteredTraces baselineTraces)
             throws InterruptedException {
+        FilteredTraces ofCurrent = currentTraces.withoutErrorDetails();
+        FilteredTraces ofBaseline = baselineTraces.withoutErrorDetails();
         sides = ComparedSamples.of(ofCurrent, ofBaseline);
         DiagnosisFilter current = sides.current();
         DiagnosisFilter baseline = sides.baseline();

@@ -37,8 +37,7 @@ record ComparedSamples(
     /** Draws a sample of the current traces and one of the baseline traces. */
     static ComparedSamples of(FilteredTraces current, FilteredTraces baseline)
             throws InterruptedException {
-        current.omitErrorDetails();
-        baseline.omitErrorDetails();
+
         Set<Long> changed = changedErrors(current, baseline);
         SampledRequests now = SampledRequests.of(current, changed);
         SampledRequests before = SampledRequests.of(baseline, changed).without(now);

@@ -4,8 +4,8 @@ import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
 
 import io.tempo.core.cause.Outcome;
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.List;
 import java.util.Optional;

@@ -3,10 +3,10 @@ package io.tempo.querier.diagnosis.changes;
 import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
 
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.changes.CountedCalls.Both;
 import io.tempo.querier.diagnosis.changes.CountedCalls.Calls;
 import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.List;
 import java.util.Optional;

@@ -2,6 +2,7 @@ package io.tempo.querier.diagnosis.changes;
 
 import io.tempo.core.index.facts.HashIndex;
 import io.tempo.core.index.facts.PackedColumns;
+import io.tempo.core.split.SourceId;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.FindSpanIds;
 import io.tempo.querier.facts.OrphanSpans;
@@ -34,30 +35,34 @@ final class ExampleSpans {
             return;
         }
         DiagnosisQueries queries = population.session().queries();
-        Set<Object> sources =
+        Set<SourceId> sources =
                 queries
                         .sourcesOf(
                                 unknown.stream()
                                         .flatMap(one -> one.request().sources().stream())
                                         .toList())
                         .stream()
-                        .map(SourceSlice::key)
+                        .map(SourceSlice::id)
                         .collect(Collectors.toSet());
         ReadWindow extent = population.choice().extent();
-        queries.ask(
-                new FindSpanIds(
-                        extent,
-                        HashIndex.of(unknown.stream().mapToLong(visit -> visit.request().key())),
-                        HashIndex.of(unknown.stream().mapToLong(ExampleSpans::keyOf))),
-                population.range().rowGroups(extent, true).stream()
-                        .filter(scope -> sources.contains(scope.key()))
-                        .toList(),
-                (_, answer) -> {
-                    PackedColumns list = answer.list();
-                    for (int row = 0; row < list.rows(); row++) {
-                        ids.put(list.get(FindSpanIds.KEY, row), list.get(FindSpanIds.ID, row));
-                    }
-                });
+        queries.facts()
+                .ask(
+                        new FindSpanIds(
+                                extent,
+                                HashIndex.of(
+                                        unknown.stream().mapToLong(visit -> visit.request().key())),
+                                HashIndex.of(unknown.stream().mapToLong(ExampleSpans::keyOf))),
+                        population.readPlan().rowGroups(extent, true).stream()
+                                .filter(scope -> sources.contains(scope.id()))
+                                .toList(),
+                        (_, answer) -> {
+                            PackedColumns list = answer.list();
+                            for (int row = 0; row < list.rows(); row++) {
+                                ids.put(
+                                        list.get(FindSpanIds.KEY, row),
+                                        list.get(FindSpanIds.ID, row));
+                            }
+                        });
     }
 
     private static long keyOf(NodeCalls visit) {

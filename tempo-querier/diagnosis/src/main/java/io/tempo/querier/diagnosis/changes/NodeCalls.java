@@ -5,8 +5,8 @@ import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.TraceCall;
 import io.tempo.core.tempopb.TraceCause;
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.WeightedTrace;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.Comparator;
 import java.util.HexFormat;

@@ -6,7 +6,7 @@ import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
 import com.google.common.collect.ImmutableList;
 
 import io.tempo.querier.diagnosis.Operation;
-import io.tempo.querier.diagnosis.ReportNumbers;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -4,7 +4,7 @@ import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
 
 import io.tempo.querier.diagnosis.Operation;
-import io.tempo.querier.diagnosis.ReportNumbers;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.ArrayList;
 import java.util.Comparator;

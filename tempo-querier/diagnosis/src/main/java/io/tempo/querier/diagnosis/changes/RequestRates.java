@@ -6,10 +6,10 @@ import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
 import io.tempo.core.counts.CountHistogram;
 import io.tempo.core.counts.CountKey;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.changes.CountedCalls.Both;
 import io.tempo.querier.diagnosis.changes.Difference.Kind;
 import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.ArrayList;
 import java.util.List;

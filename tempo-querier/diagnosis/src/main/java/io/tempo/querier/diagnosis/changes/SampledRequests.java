@@ -9,13 +9,13 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.TraceCall;
 import io.tempo.querier.diagnosis.IncompleteTraces;
 import io.tempo.querier.diagnosis.Operation;
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.SampleSize;
 import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.diagnosis.traces.StratifiedSampler;
 import io.tempo.querier.facts.Count;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.Collection;
 import java.util.HashSet;

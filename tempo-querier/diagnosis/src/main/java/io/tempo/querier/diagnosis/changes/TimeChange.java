@@ -5,9 +5,9 @@ import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
 
 import com.google.common.primitives.Doubles;
 
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
 import io.tempo.querier.diagnosis.statistics.RatioScore;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.ArrayList;
 import java.util.Arrays;

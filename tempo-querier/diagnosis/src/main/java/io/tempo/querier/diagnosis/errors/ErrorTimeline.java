@@ -70,7 +70,7 @@ final class ErrorTimeline {
         DiagnosisFilter before = population.selection().before(population.selection().seconds());
         CountSpec ofBefore = before.plan(before.seconds(), Kind.TRACE, Kind.ERROR);
         boolean isSampled =
-                population.range().isSampled() && !population.selection().isEverything();
+                population.readPlan().samplesBlocks() && !population.selection().isEverything();
         CountSpec ofRange =
                 isSampled
                         ? population.plan().of(Kind.TRACE, Kind.ERROR)

@@ -9,9 +9,9 @@ import io.tempo.core.names.MessageNormalizer;
 import io.tempo.core.otlp.KeyValues;
 import io.tempo.core.search.SpanMatch;
 import io.tempo.core.search.SpanSetMatch;
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,13 +1,13 @@
 package io.tempo.querier.diagnosis.errors;
 
 import io.tempo.querier.diagnosis.Operation;
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.SampleSize;
 import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.ErrorTally;
 import io.tempo.querier.facts.ListMatchingTraces;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.ArrayList;
 import java.util.Comparator;

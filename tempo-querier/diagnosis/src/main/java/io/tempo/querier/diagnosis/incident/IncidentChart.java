@@ -1,11 +1,11 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.incident.series.RequestSums;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.Share;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.ArrayList;
 import java.util.List;

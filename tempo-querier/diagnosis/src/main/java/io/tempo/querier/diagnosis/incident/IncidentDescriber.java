@@ -1,12 +1,12 @@
 package io.tempo.querier.diagnosis.incident;
 
 import io.tempo.core.names.MessageNormalizer;
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
 import io.tempo.querier.diagnosis.incident.Incidents.Detail;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.ArrayList;
 import java.util.Arrays;

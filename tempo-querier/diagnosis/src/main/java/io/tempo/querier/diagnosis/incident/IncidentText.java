@@ -2,11 +2,11 @@ package io.tempo.querier.diagnosis.incident;
 
 import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.core.names.ServiceNamer;
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.facts.Count;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.time.Instant;
 import java.time.ZoneOffset;

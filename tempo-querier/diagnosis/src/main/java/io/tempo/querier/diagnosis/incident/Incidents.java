@@ -7,7 +7,6 @@ import io.tempo.core.index.facts.RouteSeries;
 import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.core.index.facts.SeriesList;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
 import io.tempo.querier.diagnosis.changes.Changes;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Comparison;
@@ -16,8 +15,10 @@ import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
-import io.tempo.querier.diagnosis.traces.SampleLimit;
+import io.tempo.querier.facts.ReportNumbers;
 import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.plan.SampleLimit;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,29 +50,8 @@ public final class Incidents {
     /** A fault that returns within this time is listed again, but counts as the same. */
     public static final Duration RECURRENCE = Duration.ofMinutes(15);
 
-    /**
-     * No further incident is described once describing has run this many jobs. The rest of a
-     * request's 500 is for the time series, for the last incident, and for comparing the first with
-     * its baseline.
-     */
-    private static final int MAX_JOBS = 260;
-
-    /**
-     * After this many jobs, the remaining incidents of a large tenant are described from samples.
-     */
-    private static final int MAX_UNSAMPLED_JOBS = 100;
-
-    /** A longer incident of a large tenant is described from a sample. */
-    private static final int MAX_UNSAMPLED_SECONDS = 3 * TimeGrid.HOUR_SECONDS;
-
     /** Steps that are longer still would dilute an outage of five minutes too much. */
     private static final int MAX_LENGTHENING = 3;
-
-    /** A sample of an incident's time has this many blocks. */
-    private static final int SAMPLED_BLOCKS = 4;
-
-    /** With more incidents, no jobs are spent on completing the split traces of samples. */
-    private static final int MAX_WITH_NEIGHBOURS = 6;
 
     /**
      * Attributes are compared only for this many incidents, since that requires reading their
@@ -91,12 +71,6 @@ public final class Incidents {
      * service has stopped. SDKs export every five seconds, and collectors add their own delay.
      */
     private static final long ARRIVAL_SECONDS = 15;
-
-    /**
-     * A query with a filter cannot use the time series that blocks have stored, and must count
-     * traces. It looks back less far if the time before the range has more traces than this.
-     */
-    private static final double FILTERED_TRACES = 1_000_000;
 
     /**
      * An incident's id contains its start, and the estimated start can move while the incident goes
@@ -369,14 +343,15 @@ public final class Incidents {
         long wholeBack = start - gridUpTo(start).fineSecond();
         long back = wholeBack;
         while (back > Math.min(selection.seconds(), (long) TimeGrid.USUAL * stepSeconds)
-                && session.tracesIn(selection.during(start - back, start)) > FILTERED_TRACES) {
+                && session.tracesIn(selection.during(start - back, start))
+                        > ReadBudget.LOOK_BACK_TRACES) {
             back /= 2;
         }
         long end =
                 horizonAfter(back == wholeBack ? (long) STEPS_AFTER.getFirst() * stepSeconds : 0);
         DiagnosisFilter time = selection.during(start - back, end);
         FilteredTraces population = FilteredTraces.of(session, time, time.seconds());
-        if (population.range().isSampled() || reader.isOverfull()) {
+        if (population.readPlan().samplesBlocks() || reader.isOverfull()) {
             // The series of a sample of blocks have gaps, in which nothing can be detected.
             warnings.add(
                     "The time range has too many traces to find incidents that stand out only among"
@@ -414,7 +389,7 @@ public final class Incidents {
         }
         ReadWindow all = filtered.choice().extent();
         ReadWindow sample =
-                all.sampledAt(session.limits().sampledTraces() / filtered.unsplitTraces());
+                all.sampledAt(session.budget().sampleTraces() / filtered.unsplitTraces());
         if (sample.equals(all)) {
             return Optional.empty();
         }
@@ -466,8 +441,9 @@ public final class Incidents {
                 selection
                         .during(detected.start(), detected.start())
                         .before((long) TimeGrid.SLICE * stepSeconds);
-        SampleLimit limit = new SampleLimit(SAMPLED_BLOCKS, 0, true, _ -> false);
-        FilteredTraces sample = FilteredTraces.of(session, before, limit, before.seconds());
+
+        FilteredTraces sample =
+                FilteredTraces.of(session, before, ReadBudget.SMALL_SAMPLE, before.seconds());
         return mayConcernFilter(
                 detected, reader.of(detected.series().grid(), sample.routes(stepSeconds)));
     }
@@ -521,7 +497,7 @@ public final class Incidents {
         Set<Detail> others = Sets.difference(details, Set.of(Detail.ATTRIBUTES));
         Map<RatedIncident, Optional<Incident>> described = new LinkedHashMap<>();
         for (RatedIncident one : chosen) {
-            if (jobsOfDescribing() > MAX_JOBS) {
+            if (jobsOfDescribing() > ReadBudget.INCIDENT_JOBS) {
                 break;
             }
             described.put(
@@ -550,19 +526,15 @@ public final class Incidents {
                                 && (subject.operation().isEmpty()
                                         || error.operation().equals(subject.operation()));
         boolean isCostly =
-                jobsOfDescribing() > MAX_UNSAMPLED_JOBS
-                        || detected.end() - detected.start() > MAX_UNSAMPLED_SECONDS;
-        return isLong || (isLarge && isCostly)
-                ? new SampleLimit(
-                        SAMPLED_BLOCKS,
-                        incidents <= MAX_WITH_NEIGHBOURS ? 2 * SAMPLED_BLOCKS : 0,
-                        true,
-                        focus)
-                : new SampleLimit(
-                        SampleLimit.COMPARED.blocks(),
-                        SampleLimit.COMPARED.neighbours(),
-                        false,
-                        focus);
+                jobsOfDescribing() > ReadBudget.UNSAMPLED_INCIDENT_JOBS
+                        || detected.end() - detected.start()
+                                > ReadBudget.UNSAMPLED_INCIDENT_SECONDS;
+        SampleLimit small =
+                incidents <= ReadBudget.INCIDENTS_WITH_NEIGHBOURS
+                        ? ReadBudget.SMALL_SAMPLE.withNeighbours()
+                        : ReadBudget.SMALL_SAMPLE;
+        return (isLong || (isLarge && isCostly) ? small : ReadBudget.COMPARED_SAMPLE)
+                .focusedOn(focus);
     }
 
     private Optional<Incident> describe(RatedIncident rated, SampleLimit limit, Set<Detail> details)
@@ -594,7 +566,7 @@ public final class Incidents {
         return selection.isEverything()
                 && !isLong
                 && session.tracesIn(selection.during(start, end))
-                        > session.limits().baselineTraces();
+                        > session.budget().baselineTraces();
     }
 
     /**

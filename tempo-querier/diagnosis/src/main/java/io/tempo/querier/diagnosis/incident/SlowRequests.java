@@ -12,21 +12,22 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.Operation;
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
-import io.tempo.querier.diagnosis.traces.CountedRange;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.diagnosis.traces.FactReader;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.FactResult;
 import io.tempo.querier.facts.FindSpanIds;
 import io.tempo.querier.facts.ListSlowRequests;
 import io.tempo.querier.facts.OrphanSpans;
+import io.tempo.querier.facts.ReportNumbers;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
 import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -46,15 +47,6 @@ import java.util.stream.LongStream;
  * thread-safe.
  */
 public final class SlowRequests {
-
-    /** If the time range has over twice as many traces, only a sample is read. */
-    private static final double READ_TRACES = 100_000;
-
-    /** The size of that sample without a filter, where every trace that is read also counts. */
-    private static final double SAMPLED_TRACES = 20_000;
-
-    /** The sample is enlarged until it can be expected to contain this many slow requests. */
-    private static final double LEAST_SLOW_REQUESTS = 300;
 
     private final DiagnosisSession session;
     private final HashIndex traces = new HashIndex(0);
@@ -125,22 +117,24 @@ public final class SlowRequests {
         DiagnosisFilter time = population.selection();
         SelectedTraces all =
                 time.isEverything()
-                        ? SelectedTraces.ofAll(
-                                new ReadWindow(time.startSeconds(), time.endSeconds(), 0, 1, false),
-                                KeyBloomFilter.NONE)
+                        ? SelectedTraces.ofAll(time.window(), KeyBloomFilter.NONE)
                         : population.choice();
         double stored = slow.session.tracesIn(time);
         double read =
-                time.isEverything() && stored > 2 * READ_TRACES ? SAMPLED_TRACES : READ_TRACES;
+                time.isEverything() && stored > 2 * ReadBudget.SLOW_REQUEST_TRACES
+                        ? ReadBudget.UNFILTERED_SLOW_REQUEST_TRACES
+                        : ReadBudget.SLOW_REQUEST_TRACES;
         slow.extent =
-                all.extent().sampledAt(Math.max(read / stored, LEAST_SLOW_REQUESTS / expected));
+                all.extent()
+                        .sampledAt(
+                                Math.max(read / stored, ReadBudget.MIN_SLOW_REQUESTS / expected));
         SelectedTraces choice = all.in(slow.extent);
-        CountedRange range = population.range();
-        slow.isExact = choice.weightOfSplit() == 1 && !range.isSampled();
-        range.ask(
+        FactReader reader = population.reader();
+        slow.isExact = choice.weightOfSplit() == 1 && !reader.plan().samplesBlocks();
+        reader.ask(
                 new ListSlowRequests(choice, slowBuckets),
                 false,
-                (source, answer) -> slow.add(source, answer, range.weightOf(source.key())));
+                (source, answer) -> slow.add(source, answer, reader.plan().weightOf(source.id())));
         return slow;
     }
 
@@ -228,7 +222,7 @@ public final class SlowRequests {
         }
         Span span = most.get().getValue().typical();
         List<ChangeReport.Example> found = new ArrayList<>();
-        session.queries()
+        session.facts()
                 .ask(
                         new FindSpanIds(
                                 extent,

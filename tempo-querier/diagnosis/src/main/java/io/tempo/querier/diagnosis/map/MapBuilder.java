@@ -2,13 +2,13 @@ package io.tempo.querier.diagnosis.map;
 
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.map.ServiceMap.Edge;
 import io.tempo.querier.diagnosis.map.ServiceMap.Node;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.CallCounts;
 import io.tempo.querier.facts.Count;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.time.Instant;
 import java.util.ArrayList;

@@ -7,8 +7,8 @@ import io.tempo.core.traceql.metrics.Series;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
-import io.tempo.querier.diagnosis.traces.SampleLimit;
 import io.tempo.querier.frontend.MetricsAnswer;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -27,11 +27,6 @@ final class MapSource {
      * {@link Outage} began.
      */
     private static final int STEPS = 60;
-
-    private static final SampleLimit FOR_EXAMPLES = new SampleLimit(4, 0, true, _ -> false);
-
-    /** The map of a long range starts no optional search once it has run this many jobs. */
-    private static final int MAX_JOBS_OF_LONG_RANGE = 350;
 
     private final DiagnosisSession session;
     private final DiagnosisFilter traces;
@@ -103,8 +98,9 @@ final class MapSource {
         }
         if (searched == null) {
             searched =
-                    population().range().isSampled()
-                            ? FilteredTraces.of(session, time, FOR_EXAMPLES, time.seconds())
+                    population().readPlan().samplesBlocks()
+                            ? FilteredTraces.of(
+                                    session, time, ReadBudget.SMALL_SAMPLE, time.seconds())
                             : population();
         }
         return searched
@@ -126,7 +122,7 @@ final class MapSource {
 
     /** Returns whether the map may start further searches. */
     boolean hasJobsLeft() throws InterruptedException {
-        return session.queries().jobs() <= MAX_JOBS_OF_LONG_RANGE || !session.isLong(traces);
+        return session.queries().jobs() <= ReadBudget.MAP_JOBS || !session.isLong(traces);
     }
 
     void warn(String text) {

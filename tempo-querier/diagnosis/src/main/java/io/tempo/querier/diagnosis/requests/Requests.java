@@ -31,8 +31,8 @@ public final class Requests {
             DiagnosisSession session, DiagnosisFilter selection, long stepSeconds)
             throws InterruptedException {
         FilteredTraces population =
-                FilteredTraces.of(session, selection, stepSeconds, Kind.REQUEST, Kind.ERROR);
-        population.omitErrorDetails();
+                FilteredTraces.of(session, selection, stepSeconds, Kind.REQUEST, Kind.ERROR)
+                        .withoutErrorDetails();
         MarkedCounts.Requests counts = population.marked().requests();
         Requests requests = new Requests();
         counts.strata().forEach(requests::add);

@@ -45,10 +45,10 @@ public record SettledReport(boolean busy, long endUnixMs) {
         long now = session.now().toEpochMilli();
         LongSummaryStatistics spans = new LongSummaryStatistics();
         LongSummaryStatistics arrivals = new LongSummaryStatistics();
-        session.queries()
+        session.facts()
                 .ask(
                         new FindSpansWithoutFacts(),
-                        session.queries().sources().stream()
+                        session.facts().sources().stream()
                                 .filter(one -> one.source().block().isEmpty())
                                 .toList(),
                         (_, answer) -> {

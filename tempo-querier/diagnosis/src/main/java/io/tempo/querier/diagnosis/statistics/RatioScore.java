@@ -1,6 +1,6 @@
 package io.tempo.querier.diagnosis.statistics;
 
-import io.tempo.querier.diagnosis.ReportNumbers;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.Arrays;
 

@@ -5,6 +5,7 @@ import io.tempo.core.index.facts.ErrorFact;
 import io.tempo.core.index.facts.HashIndex;
 import io.tempo.core.index.facts.PackedColumns;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.split.SourceId;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.WeightedTrace;
@@ -16,6 +17,7 @@ import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
 import io.tempo.querier.frontend.DiagnosisQueries.Located;
 import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -35,13 +37,6 @@ import java.util.stream.LongStream;
  * adds more only if these have too few matching traces. Not thread-safe.
  */
 public final class AttributeSampler {
-    private static final int FIRST_ROW_GROUPS = 4;
-
-    /**
-     * Limits the cost of a sample in a large range: its traces lie on at most this many pages of
-     * each column.
-     */
-    private static final int MAX_PAGES = 60;
 
     private static final int TRACES_PER_PAGE = 128;
 
@@ -58,7 +53,10 @@ public final class AttributeSampler {
      * A sampled trace. {@code page} is equal for traces that are neighbours in a block, and so
      * probably share a Parquet page.
      */
-    record Pick(long key, Located trace, double samplingHash, double adjustedCount, Object page) {}
+    record Pick(long key, Located trace, double samplingHash, double adjustedCount, Page page) {}
+
+    /** A negative number stands for a page that no other sampled trace shares. */
+    record Page(SourceId source, int number) {}
 
     /** The result of one job. */
     private record Listed(SourceSlice source, PackedColumns rows) {
@@ -116,7 +114,7 @@ public final class AttributeSampler {
      * blocks, if that has not happened yet.
      */
     public AttributeSampler(FilteredTraces population) throws InterruptedException {
-        this(population, population.range().joined(), population.choice());
+        this(population, population.reader().joined(), population.choice());
     }
 
     private AttributeSampler(
@@ -140,8 +138,8 @@ public final class AttributeSampler {
         }
         ReadWindow extent =
                 population
-                        .range()
-                        .planned()
+                        .readPlan()
+                        .window()
                         .during(selection.startSeconds(), selection.endSeconds());
         return new AttributeSampler(
                 population,
@@ -154,7 +152,7 @@ public final class AttributeSampler {
     /** Returns whether the time range has so many traces that few sampled ones share a page. */
     public static boolean isLarge(FilteredTraces population) throws InterruptedException {
         DiagnosisSession session = population.session();
-        return session.tracesIn(population.selection()) > session.limits().sampledTraces();
+        return session.tracesIn(population.selection()) > session.budget().sampleTraces();
     }
 
     /** Makes this sampler skip the traces that have any of the given errors, and returns it. */
@@ -179,8 +177,7 @@ public final class AttributeSampler {
             throws InterruptedException {
         ListMatchingTraces query =
                 new ListMatchingTraces(choice, test, HashIndex.of(hashes), excluded, limit);
-        List<SourceSlice> scopes =
-                CountedRange.spread(population.range().rowGroups(choice.extent(), false));
+        List<SourceSlice> scopes = population.readPlan().spreadRowGroups(choice.extent());
         Map<Long, Pick> found = new HashMap<>();
         // Each trace has a pseudo-random number from 0 to 1, and each row group returns up to
         // "limit" matches with the lowest numbers. For a fair sample, keep only the numbers that
@@ -191,22 +188,22 @@ public final class AttributeSampler {
         while (asked < scopes.size() && found.size() < limit) {
             // A few blocks of a sample of blocks could miss a burst, or have nothing else.
             int first =
-                    population.isSmall() || population.range().isSampled()
+                    population.isSmall() || population.readPlan().samplesBlocks()
                             ? scopes.size()
-                            : FIRST_ROW_GROUPS;
+                            : ReadBudget.ATTRIBUTE_ROW_GROUPS;
             int end = Math.min(scopes.size(), Math.max(first, 4 * asked));
             List<Listed> lists = new ArrayList<>();
             population
-                    .range()
+                    .reader()
                     .ask(
                             query,
                             scopes.subList(asked, end),
                             (source, answer) -> lists.add(new Listed(source, answer.list())));
-            if (joined != null && population.range().isJoinedInQueriers()) {
+            if (joined != null && population.reader().isJoinedInQueriers()) {
                 HashIndex keys = HashIndex.of(lists.stream().flatMapToLong(Listed::keys));
                 joined =
                         joined.with(
-                                population.range(),
+                                population.reader(),
                                 choice,
                                 new SelectSplitTraces.WithKeys(keys),
                                 keys.size());
@@ -220,14 +217,14 @@ public final class AttributeSampler {
         if (joined != null && test == ListMatchingTraces.Test.ERROR && found.size() < limit) {
             joined =
                     joined.with(
-                            population.range(),
+                            population.reader(),
                             choice,
                             new SelectSplitTraces.WithErrors(query.wanted(), excluded),
                             limit);
             addJoinedErrors(query, found);
         }
         List<Pick> picks = new ArrayList<>();
-        Set<Object> pages = new HashSet<>();
+        Set<Page> pages = new HashSet<>();
         for (Pick next :
                 found.values().stream()
                         .sorted(Comparator.comparingDouble(Pick::samplingHash))
@@ -235,7 +232,8 @@ public final class AttributeSampler {
             pages.add(next.page);
             if (next.samplingHash > share
                     || picks.size() == limit
-                    || (pages.size() > MAX_PAGES && (joined == null || !population.isSmall()))) {
+                    || (pages.size() > ReadBudget.ATTRIBUTE_PAGES
+                            && (joined == null || !population.isSmall()))) {
                 share = Math.min(share, next.samplingHash);
                 break;
             }
@@ -272,14 +270,13 @@ public final class AttributeSampler {
                         new Pick(
                                 key,
                                 new Located(
-                                        id,
-                                        split == null ? List.of(source.key()) : split.sources()),
+                                        id, split == null ? List.of(source.id()) : split.sources()),
                                 samplingHash,
-                                population.range().weightOf(source.key())
+                                population.readPlan().weightOf(source.id())
                                         * Double.longBitsToDouble(
                                                 list.get(ListMatchingTraces.ADJUSTED_COUNT, row)),
-                                List.of(
-                                        source.key(),
+                                new Page(
+                                        source.id(),
                                         list.getInt(ListMatchingTraces.ROW, row)
                                                 / TRACES_PER_PAGE)));
             }
@@ -307,7 +304,7 @@ public final class AttributeSampler {
             long key = joined.key(number);
             if (joined.hasErrors(number) && choice.selects(key) && !found.containsKey(key)) {
                 JoinedTrace trace = joined.get(number);
-                double weight = population.range().weightOf(trace);
+                double weight = population.readPlan().weightOf(trace);
                 if (weight > 0 && passes(query, trace) && trace.isIn(choice.extent())) {
                     ErrorFact error = trace.errors().getFirst();
                     Located located = new Located(error.trace(), trace.sources());
@@ -318,7 +315,7 @@ public final class AttributeSampler {
                                     located,
                                     joined.samplingHashOf(trace),
                                     weight * error.adjustedCount(),
-                                    key));
+                                    new Page(trace.countedSource(), -1 - number)));
                 }
             }
         }
@@ -332,7 +329,7 @@ public final class AttributeSampler {
         HashIndex wanted = HashIndex.of(keys);
         Set<Long> found = new HashSet<>();
         population
-                .range()
+                .reader()
                 .ask(
                         new ListMatchingTraces(
                                 choice,

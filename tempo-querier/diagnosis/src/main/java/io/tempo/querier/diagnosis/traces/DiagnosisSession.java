@@ -12,13 +12,18 @@ import io.tempo.core.search.TraceMatch;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
-import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.frontend.DiagnosisQueries;
 import io.tempo.querier.frontend.DiagnosisQueries.Located;
+import io.tempo.querier.frontend.FactJobs;
 import io.tempo.querier.frontend.MetricsAnswer;
+import io.tempo.querier.frontend.Planning;
 import io.tempo.querier.frontend.TraceQuery;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.plan.FactPlan;
+import io.tempo.querier.plan.JoinStrategy;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.time.Instant;
 import java.util.Collection;
@@ -55,58 +60,11 @@ public final class DiagnosisSession {
 
     private final DiagnosisQueries queries;
     private final Instant now;
-    private final Limits limits;
+    private final ReadBudget budget;
     private final boolean sharesJoins;
-    private final Map<Object, CountedRange> ranges = new HashMap<>();
+    private final Map<FactReader.Key, FactReader> readers = new HashMap<>();
     private long heldBytes;
     private long joinBytes;
-
-    /**
-     * Limits how much a diagnosis reads before it falls back to estimates. Traces that are stored
-     * in several blocks are costly to read, so they have limits of their own.
-     *
-     * @param traces a range with more traces is sampled; with a filter, the limit is half of this
-     * @param testedSplitTraces the most traces in several blocks that are read to test a filter
-     *     such as {@code {a} >> {b}}
-     * @param unsureTraces the most traces in several blocks that are read because the indexes do
-     *     not tell whether their request failed. A range with over 200,000 traces gets a hundredth
-     *     of this
-     * @param tracesPerJoin the fewest traces that are worth one of the {@link JoinGroups}
-     */
-    public record Limits(long traces, int testedSplitTraces, int unsureTraces, long tracesPerJoin) {
-
-        /** Limits with the usual size of joins. */
-        public Limits(long traces, int testedSplitTraces, int unsureTraces) {
-            this(traces, testedSplitTraces, unsureTraces, 100_000);
-        }
-
-        /**
-         * Returns the most traces of a range that is joined as a whole for the sake of its parts;
-         * two million by default.
-         */
-        public double coveringTraces() {
-            return traces / 10.0;
-        }
-
-        /**
-         * Returns the number of traces to which the baseline of an incident is shortened; 250,000
-         * by default. A comparison draws about a hundredth of that.
-         */
-        public double baselineTraces() {
-            return traces / 80.0;
-        }
-
-        /**
-         * Returns the traces beyond which route series and attribute values may come from a smaller
-         * sample; 20,000 by default.
-         */
-        public double sampledTraces() {
-            return traces / 1000.0;
-        }
-
-        /** The default limits. At 30,000 spans a second, 20 million traces are about two hours. */
-        public static final Limits DEFAULT = new Limits(20_000_000, 10_000, 2_000);
-    }
 
     /**
      * Creates the session of one request.
@@ -116,10 +74,10 @@ public final class DiagnosisSession {
      *     together from several blocks, although spans may have arrived since
      */
     public DiagnosisSession(
-            DiagnosisQueries queries, Instant now, Limits limits, boolean sharesJoins) {
+            DiagnosisQueries queries, Instant now, ReadBudget budget, boolean sharesJoins) {
         this.queries = queries;
         this.now = now;
-        this.limits = limits;
+        this.budget = budget;
         this.sharesJoins = sharesJoins;
     }
 
@@ -133,21 +91,52 @@ public final class DiagnosisSession {
         return queries;
     }
 
-    /** Returns the limits beyond which this session samples. */
-    public Limits limits() {
-        return limits;
+    /** Returns the thresholds beyond which this session samples. */
+    public ReadBudget budget() {
+        return budget;
+    }
+
+    /** Returns the runner of this session's queries on facts. */
+    public FactJobs facts() {
+        return queries.facts();
+    }
+
+    Planning planning() {
+        return queries.planning();
+    }
+
+    /** Makes a plan, and returns its reader. An earlier reader of the same traces is reused. */
+    FactReader read(Planning.Step<FactPlan> step) throws InterruptedException {
+        FactReader reader = new FactReader(this, planning().plan(budget, step));
+        boolean isReusable =
+                !reader.plan().samplesBlocks() && reader.plan().join() != JoinStrategy.Simple.NONE;
+        return isReusable ? readers.computeIfAbsent(reader.key(), _ -> reader) : reader;
+    }
+
+    /** Returns whether a time range, without its filter, is too large for a job for each block. */
+    public boolean isLong(DiagnosisFilter time) throws InterruptedException {
+        List<SourceSlice> all = facts().sources();
+        return planning().decide(budget, planner -> planner.isLong(all, time.window()));
+    }
+
+    /** Estimates how many traces are stored in a time range, ignoring its filter. */
+    public double tracesIn(DiagnosisFilter time) throws InterruptedException {
+        List<SourceSlice> all = facts().sources();
+        return planning().decide(budget, planner -> planner.tracesIn(all, time.window()));
+    }
+
+    /**
+     * Adds up the precomputed counts that blocks have stored for all traces. A split trace is
+     * counted in each of its blocks.
+     */
+    public CountTable sums(CountSpec spec) throws InterruptedException {
+        return isLong(DiagnosisFilter.of("", spec.startSecond(), spec.endSecond()))
+                ? storedSums().summedCounts(spec)
+                : storedSums().exactCounts(spec);
     }
 
     boolean sharesJoins() {
         return sharesJoins;
-    }
-
-    /**
-     * Returns an earlier range of this session that reads the same traces, so that its work is
-     * reused. If there is none, it registers and returns the given range.
-     */
-    CountedRange shared(CountedRange range) {
-        return ranges.computeIfAbsent(range.identity(), _ -> range);
     }
 
     /**
@@ -175,11 +164,11 @@ public final class DiagnosisSession {
     public <T> T releasing(Part<T> part) throws InterruptedException {
         long held = heldBytes;
         long joined = joinBytes;
-        Set<Object> known = Set.copyOf(ranges.keySet());
+        Set<FactReader.Key> known = Set.copyOf(readers.keySet());
         T result = part.run();
         heldBytes = held;
         if (joinBytes > queries.maxJoinBytes() / 2) {
-            ranges.keySet().retainAll(known);
+            readers.keySet().retainAll(known);
             joinBytes = joined;
         }
         return result;
@@ -220,7 +209,7 @@ public final class DiagnosisSession {
     /** Returns the most traces that {@link #among} can test. */
     int maxTested() {
         long fitting = queries.maxAnswerBytes() / SEARCHES_PER_REQUEST / POSITION_BYTES;
-        return (int) Math.min(fitting, limits.testedSplitTraces());
+        return (int) Math.min(fitting, budget.testedSplitTraces());
     }
 
     /**
@@ -279,56 +268,22 @@ public final class DiagnosisSession {
     }
 
     /**
-     * Adds up the precomputed counts that blocks have stored for all traces. A trace that is stored
-     * in several blocks is counted in each of them.
-     */
-    public CountTable sums(CountSpec plan) throws InterruptedException {
-        return isLong(DiagnosisFilter.of("", plan.startSecond(), plan.endSecond()))
-                ? storedSums().summedCounts(plan)
-                : storedSums().exactCounts(plan);
-    }
-
-    /**
      * Adds up the time series that indexes have stored for all routes, in the steps that overlap a
      * time range. This takes no job for a block that a day file covers or that was asked before, so
      * a search may look back for a day. It reads least if the step is a multiple of one of the
      * longer {@link SummedFacts#ROUTE_STEPS}.
      */
     public SeriesList routes(DiagnosisFilter time, int stepSeconds) throws InterruptedException {
-        return storedSums()
-                .routes(ReadWindow.of(time.startSeconds(), time.endSeconds()), stepSeconds);
+        return storedSums().routes(time.window(), stepSeconds);
     }
 
     StoredSums storedSums() {
         return new StoredSums(this);
     }
 
-    /**
-     * Returns whether the time range of a selection has so many traces and blocks that a request
-     * must not run a job for each block. The filter is ignored.
-     */
-    public boolean isLong(DiagnosisFilter time) throws InterruptedException {
-        return CountedRange.isLong(
-                queries.times(),
-                queries.sources(),
-                ReadWindow.of(time.startSeconds(), time.endSeconds()),
-                limits.traces());
-    }
-
     /** Returns the TraceQL hint that bounds the scans of a metrics query over a long range. */
     public String scanLimitHint() {
-        return "scan_traces=" + limits.traces();
-    }
-
-    /**
-     * Estimates how many traces are stored in the time range of a selection, ignoring its filter.
-     */
-    public double tracesIn(DiagnosisFilter time) throws InterruptedException {
-        return CountedRange.tracesIn(
-                queries.times(),
-                queries.sources(),
-                ReadWindow.of(time.startSeconds(), time.endSeconds()),
-                limits.traces());
+        return "scan_traces=" + budget.maxTraces();
     }
 
     /**

@@ -9,9 +9,9 @@ import io.tempo.core.counts.Expansion;
 import io.tempo.core.index.facts.HashIndex;
 import io.tempo.core.index.facts.SeriesList;
 import io.tempo.core.search.TraceMatch;
+import io.tempo.core.split.SourceId;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.Operation;
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.facts.CallCounts;
 import io.tempo.querier.facts.CountCalls;
@@ -20,6 +20,7 @@ import io.tempo.querier.facts.CountSpans;
 import io.tempo.querier.facts.CountTraces;
 import io.tempo.querier.facts.ErrorCounts;
 import io.tempo.querier.facts.ListMatchingTraces;
+import io.tempo.querier.facts.ReportNumbers;
 import io.tempo.querier.facts.StratumSizes;
 import io.tempo.querier.facts.SumStoredCounts;
 import io.tempo.querier.facts.TraceCounts;
@@ -27,6 +28,14 @@ import io.tempo.querier.facts.join.FragmentJoin;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
+import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.plan.BlockSample;
+import io.tempo.querier.plan.Coverage;
+import io.tempo.querier.plan.FactPlan;
+import io.tempo.querier.plan.FactRequest;
+import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.plan.ReadPlanner;
+import io.tempo.querier.plan.SampleLimit;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -41,7 +50,9 @@ import java.util.stream.LongStream;
  * summaries of traces, errors and spans in the blocks' indexes, without reading the spans
  * themselves. Jobs count the traces that lie wholly in one block. Those that are stored in several
  * are joined and counted here, or {@linkplain JoinGroups in queriers}. {@link #marked} says which
- * counts are estimates. Each kind of count is computed when it is first needed. Not thread-safe.
+ * counts are estimates. They are the <em>population</em> from which samples are drawn. A method
+ * that throws {@link InterruptedException} runs its jobs at the first call, and the order of such
+ * calls does not matter. Not thread-safe.
  */
 public final class FilteredTraces {
     /** The warning to show when traces were sampled before they were stored. */
@@ -49,12 +60,9 @@ public final class FilteredTraces {
             "These traces were sampled before they were stored. Counts and shares are estimates for"
                     + " all requests, weighted by the threshold in the trace state.";
 
-    /** The approximate number of traces that {@link #sketchOf} reads. */
-    private static final long SKETCH_TRACES = 100_000;
-
     private final DiagnosisSession session;
     private final DiagnosisFilter selection;
-    private final CountedRange range;
+    private final FactReader reader;
 
     /** The time range, its steps, and whether traces, requests or errors are to be counted. */
     private final CountSpec plan;
@@ -71,12 +79,12 @@ public final class FilteredTraces {
     private FilteredTraces(
             DiagnosisSession session,
             DiagnosisFilter selection,
-            CountedRange range,
+            FactReader reader,
             CountSpec plan,
             SelectedTraces choice) {
         this.session = session;
         this.selection = selection;
-        this.range = range;
+        this.reader = reader;
         this.plan = plan;
         this.choice = choice;
     }
@@ -89,7 +97,7 @@ public final class FilteredTraces {
     public static FilteredTraces of(
             DiagnosisSession session, DiagnosisFilter selection, long stepSeconds, Kind... kinds)
             throws InterruptedException {
-        return of(session, selection, SampleLimit.DEFAULT, stepSeconds, kinds);
+        return of(session, selection, ReadBudget.SAMPLE, stepSeconds, kinds);
     }
 
     /** As the other {@code of}, with another limit on the blocks that are read of a long range. */
@@ -100,9 +108,12 @@ public final class FilteredTraces {
             long stepSeconds,
             Kind... kinds)
             throws InterruptedException {
-        CountSpec plan = selection.plan(stepSeconds, kinds);
+        List<SourceSlice> all = session.facts().sources();
+        FactRequest request = selection.request(limit);
+        FactReader reader = session.read(planner -> planner.facts(all, request));
+        reader.plan().sample().ifPresent(sample -> session.keep(sample.memoryBytes()));
         return new FilteredTraces(
-                session, selection, CountedRange.of(session, selection, limit), plan, null);
+                session, selection, reader, selection.plan(stepSeconds, kinds), null);
     }
 
     /**
@@ -111,9 +122,10 @@ public final class FilteredTraces {
      */
     public static FilteredTraces sketchOf(DiagnosisSession session, DiagnosisFilter time)
             throws InterruptedException {
-        CountedRange range = CountedRange.sketchOf(session, time, SKETCH_TRACES);
+        List<SourceSlice> all = session.facts().sources();
+        FactReader reader = session.read(planner -> planner.sketch(all, time.window()));
         return new FilteredTraces(
-                session, time.everything(), range, time.plan(time.seconds()), null);
+                session, time.everything(), reader, time.plan(time.seconds()), null);
     }
 
     /**
@@ -123,16 +135,23 @@ public final class FilteredTraces {
      */
     public FilteredTraces during(long start, long end, Kind... kinds) throws InterruptedException {
         DiagnosisFilter part = selection.during(start, end);
-        if (start < selection.startSeconds() || end > selection.endSeconds() || range.isSampled()) {
-            return of(session, part, range.sampleLimit(), part.seconds(), kinds);
+        if (start < selection.startSeconds()
+                || end > selection.endSeconds()
+                || readPlan().samplesBlocks()) {
+            return of(
+                    session,
+                    part,
+                    readPlan().sample().map(BlockSample::limit).orElse(ReadBudget.SAMPLE),
+                    part.seconds(),
+                    kinds);
         }
         // Jobs would otherwise read this whole range again, as the surroundings of the part.
         ReadWindow extent = choice().extent().during(start, end);
-        long reach = CountedRange.reachOf(session.queries().sources(), extent);
+        long reach = ReadPlanner.marginOf(session.facts().sources(), extent);
         return new FilteredTraces(
                 session,
                 part,
-                range,
+                reader,
                 part.plan(part.seconds(), kinds),
                 choice().in(extent.reachingAtMost(reach)));
     }
@@ -144,15 +163,14 @@ public final class FilteredTraces {
      */
     public static Optional<FilteredTraces> ofPage(DiagnosisSession session, DiagnosisFilter time)
             throws InterruptedException {
-        if (session.tracesIn(time) > session.limits().coveringTraces()) {
+        if (session.tracesIn(time) > session.budget().pageTraces()) {
             return Optional.empty();
         }
         FilteredTraces page = of(session, time.everything(), time.seconds());
-        if (page.range.isSampled() || !page.range.sharesJoin()) {
+        if (page.readPlan().samplesBlocks() || !page.reader.sharesJoin()) {
             return Optional.empty();
         }
-        // A range that has listed its orphans by itself no longer shares its join.
-        page.range.joined();
+
         return page.isExact() ? Optional.of(page) : Optional.empty();
     }
 
@@ -160,15 +178,38 @@ public final class FilteredTraces {
     public FilteredTraces everything() {
         return selection.isEverything()
                 ? this
-                : new FilteredTraces(session, selection.everything(), range, plan, null);
+                : new FilteredTraces(session, selection.everything(), reader, plan, null);
     }
 
     /**
-     * Makes this population count its errors without their messages, roots and examples, which is
-     * faster. Call it before anything is counted.
+     * Returns the same traces, with errors counted without their messages, roots and examples,
+     * which is faster.
      */
-    public void omitErrorDetails() {
-        withErrorDetails = false;
+    public FilteredTraces withoutErrorDetails() {
+        FilteredTraces plain = new FilteredTraces(session, selection, reader, plan, choice);
+        plain.withErrorDetails = false;
+        return plain;
+    }
+
+    /** Returns what runs queries on the sources of these traces. */
+    public FactReader reader() {
+        return reader;
+    }
+
+    /** Returns what was planned to be read. */
+    public FactPlan readPlan() {
+        return reader.plan();
+    }
+
+    /** Returns how much is read, which is less than was planned if the join exceeds the memory. */
+    private Coverage coverage() throws InterruptedException {
+        return readPlan().samplesBlocks()
+                ? readPlan().coverage()
+                : readPlan().withShare(choice().extent().share()).coverage();
+    }
+
+    private FactReader readErrors() throws InterruptedException {
+        return session.read(planner -> planner.errors(readPlan()));
     }
 
     /** Returns the session that runs this population's queries. */
@@ -186,11 +227,6 @@ public final class FilteredTraces {
         return plan;
     }
 
-    /** Returns the blocks and the recent data that hold this population's traces. */
-    public CountedRange range() {
-        return range;
-    }
-
     /**
      * Returns the traces that the filter selects, and tests the filter if that has not happened
      * yet.
@@ -205,11 +241,11 @@ public final class FilteredTraces {
     }
 
     private SelectedTraces undecided() throws InterruptedException {
-        CountedRange.Listed listed = range.listed();
+        OrphanListing listing = reader.listing();
         return new SelectedTraces(
-                listed.extent().during(selection.startSeconds(), selection.endSeconds()),
+                listing.window().during(selection.startSeconds(), selection.endSeconds()),
                 selection.isEverything() ? "" : selection.query(),
-                listed.orphans().traces(),
+                listing.orphans().traces(),
                 new HashIndex(0),
                 1);
     }
@@ -218,23 +254,25 @@ public final class FilteredTraces {
         if (counts != null) {
             return counts;
         }
-        JoinedSplitTraces joined = range.joined();
+        JoinedSplitTraces joined = reader.joined();
         TraceCounts all = new TraceCounts(plan, session.countBudget());
         SelectedTraces whole = undecided();
         SplitTraceFilter filter =
                 choice == null && !selection.isEverything()
                         ? new SplitTraceFilter(selection, joined)
                         : null;
-        range.ask(
+        reader.ask(
                 filter == null
                         ? new CountTraces(whole, plan, List.of(), false, withErrorDetails)
                         : filter.countQuery(whole, plan, withErrorDetails),
                 filter != null,
                 (source, answer) -> {
-                    if (!range.isSampled()) {
+                    if (!readPlan().samplesBlocks()) {
                         all.add(answer);
-                    } else if (range.weightOf(source.key()) > 0) {
-                        all.add(answer, range.sample().expansionOf(source.key(), plan));
+                    } else if (readPlan().weightOf(source.id()) > 0) {
+                        all.add(
+                                answer,
+                                readPlan().sample().orElseThrow().expansionOf(source.id(), plan));
                     }
                     if (filter != null) {
                         filter.add(answer.list());
@@ -244,7 +282,7 @@ public final class FilteredTraces {
         choice = filter == null ? choice() : filter.decide(whole, session);
         if (!plan.kinds().isEmpty()) {
             addSplit(joined, all);
-            joined.countOthers(range, choice, plan, withErrorDetails, all::add);
+            joined.countOthers(reader, choice, plan, withErrorDetails, all::add);
         }
         session.keep(all.memoryBytes());
         counts = all;
@@ -261,12 +299,12 @@ public final class FilteredTraces {
                                         joined.hasErrors(trace)
                                                 || (countsAll && joined.overlaps(trace, selection)))
                         .filter(trace -> choice.selects(joined.key(trace)));
-        if (!range.isSampled()) {
+        if (!readPlan().samplesBlocks()) {
             selected.mapToObj(joined::get).forEach(all.counter(choice, withErrorDetails)::add);
             return;
         }
         // Each block is scaled differently. Counting one at a time keeps the memory bounded.
-        Map<Object, IntStream.Builder> bySource = new LinkedHashMap<>();
+        Map<SourceId, IntStream.Builder> bySource = new LinkedHashMap<>();
         selected.forEach(
                 trace ->
                         bySource.computeIfAbsent(
@@ -274,19 +312,19 @@ public final class FilteredTraces {
                                 .add(trace));
         bySource.forEach(
                 (source, traces) -> {
-                    if (range.weightOf(source) > 0) {
+                    if (readPlan().weightOf(source) > 0) {
                         TraceCounts own = new TraceCounts(plan, session.countBudget());
                         traces.build()
                                 .mapToObj(joined::get)
                                 .forEach(own.counter(choice, withErrorDetails)::add);
-                        all.add(own, range.sample().expansionOf(source, plan));
+                        all.add(own, readPlan().sample().orElseThrow().expansionOf(source, plan));
                     }
                 });
     }
 
     /** Returns whether all traces of the range were read, and the filter was tested on each. */
     public boolean isExact() throws InterruptedException {
-        return !range.isSampled() && choice().weightOfSplit() == 1;
+        return coverage() instanceof Coverage.Complete && choice().splitWeight() == 1;
     }
 
     /** Returns the counts that pages show, each of which says whether it is an estimate. */
@@ -295,7 +333,7 @@ public final class FilteredTraces {
     }
 
     int repeats() throws InterruptedException {
-        return range.listed().orphans().repeats();
+        return reader.listing().orphans().repeats();
     }
 
     /** Returns the counts of traces and requests. */
@@ -316,7 +354,7 @@ public final class FilteredTraces {
      * range.
      */
     boolean mayLackRoots() throws InterruptedException {
-        return counts().hasConsumersWithoutRoot() && !range.hasFullReach();
+        return counts().hasConsumersWithoutRoot() && !readPlan().hasFullMargin();
     }
 
     /**
@@ -329,32 +367,27 @@ public final class FilteredTraces {
     }
 
     FilteredTraces ofErrors() throws InterruptedException {
-        if (range.isSampled() && selection.isEverything()) {
+        if (readPlan().samplesBlocks() && selection.isEverything()) {
             if (errorsOfAll == null) {
                 // Without details, errors are only compared with the sampled traces.
                 errorsOfAll =
                         withErrorDetails
                                 ? new FilteredTraces(
-                                        session,
-                                        selection,
-                                        range.ofErrors(),
-                                        plan.of(Kind.ERROR),
-                                        null)
+                                        session, selection, readErrors(), plan.of(Kind.ERROR), null)
                                 : this;
-                missingErrors = errorsOfAll.range.isSampled() ? errorsOfAll.calibrateErrors() : 0;
+                missingErrors =
+                        errorsOfAll.readPlan().samplesBlocks() ? errorsOfAll.calibrateErrors() : 0;
             }
             return errorsOfAll;
         }
-        // Joining comes first, since a range that has listed its orphans no longer shares its join.
-        range.joined();
-        if (isExact() || !selection.isEverything() || choice.extent().onlyErrors()) {
+
+        if (isExact() || !selection.isEverything() || readPlan().window().onlyErrors()) {
             counts();
             return this;
         }
         if (errorsOfAll == null) {
             errorsOfAll =
-                    new FilteredTraces(
-                            session, selection, range.ofErrors(), plan.of(Kind.ERROR), null);
+                    new FilteredTraces(session, selection, readErrors(), plan.of(Kind.ERROR), null);
             errorsOfAll.withErrorDetails = withErrorDetails;
             // The first counts get the larger budget, and the sample needs only frequent errors.
             errorsOfAll.counts().errors().correctBy(counts().errors());
@@ -369,14 +402,14 @@ public final class FilteredTraces {
     private int calibrateErrors() throws InterruptedException {
         CountSpec ofErrors = plan.of(Kind.ERROR);
         CountTable inSample = new CountTable(ofErrors);
-        session.queries()
+        session.facts()
                 .ask(
                         new SumStoredCounts(ofErrors),
-                        range.sample().counted(),
+                        readPlan().sample().orElseThrow().counted(),
                         (source, answer) ->
                                 inSample.add(
                                         answer.countTable(),
-                                        new Expansion(range.weightOf(source.key()), Map.of())));
+                                        new Expansion(readPlan().weightOf(source.id()), Map.of())));
         CountTable inAll = sums(ofErrors);
         counts().errors().calibrate(inSample, inAll);
         return Sets.difference(inAll.tallies().keySet(), inSample.tallies().keySet()).size();
@@ -387,7 +420,9 @@ public final class FilteredTraces {
      * DiagnosisSession#sums}.
      */
     public CountTable sums(CountSpec of) throws InterruptedException {
-        return range.isSampled() ? session.storedSums().summedCounts(of) : session.sums(of);
+        return readPlan().samplesBlocks()
+                ? session.storedSums().summedCounts(of)
+                : session.sums(of);
     }
 
     /**
@@ -414,7 +449,7 @@ public final class FilteredTraces {
     /** Counts the traces that lie in one block, which is a lower bound that needs no join. */
     public double unsplitTraces() throws InterruptedException {
         TraceCounts whole = new TraceCounts(plan.of(Kind.TRACE), session.countBudget());
-        range.ask(
+        reader.ask(
                 new CountTraces(choice(), plan.of(Kind.TRACE), List.of(), false, false),
                 false,
                 (_, answer) -> whole.add(answer));
@@ -435,7 +470,7 @@ public final class FilteredTraces {
      */
     public SeriesList routes(int stepSeconds, ReadWindow sample) throws InterruptedException {
         SeriesList routes = session.newSeriesList(stepSeconds);
-        range.ask(
+        reader.ask(
                 new CountRoutes(choice().in(sample), stepSeconds),
                 false,
                 (_, answer) -> {
@@ -462,12 +497,12 @@ public final class FilteredTraces {
         CountSpec kinds = withOperations ? plan.of(Kind.ENTRY, Kind.INNER) : plan.of();
         SelectedTraces chosen = choice();
         KeyBloomFilter parents =
-                withCalls ? range.listed().orphans().parents() : KeyBloomFilter.NONE;
+                withCalls ? reader.listing().orphans().parents() : KeyBloomFilter.NONE;
         CountTable spans = new CountTable(kinds, session.countBudget());
         CallCounts calls = new CallCounts(session.countBudget());
         CountSpans query = new CountSpans(chosen, kinds, withCalls, parents, withSharedIds);
-        if (range.isJoinedInQueriers() && !parents.isEmpty()) {
-            range.join(
+        if (reader.isJoinedInQueriers() && !parents.isEmpty()) {
+            reader.join(
                     chosen.extent(),
                     orphans -> Optional.of(new CountCalls(orphans.narrow(query))),
                     (_, result) -> {
@@ -487,17 +522,20 @@ public final class FilteredTraces {
             throws InterruptedException {
         List<FragmentJoin.SourceRows> boundarySpans = new ArrayList<>();
         long[] boundarySpanBytes = {0};
-        range.ask(
+        reader.ask(
                 query,
                 !query.parents().isEmpty(),
                 (source, answer) -> {
-                    double weight = range.weightOf(source.key());
-                    if (!range.isSampled()) {
+                    double weight = readPlan().weightOf(source.id());
+                    if (!readPlan().samplesBlocks()) {
                         spans.add(answer.countTable());
                     } else if (weight > 0) {
                         spans.add(
                                 answer.countTable(),
-                                range.sample().expansionOf(source.key(), query.plan()));
+                                readPlan()
+                                        .sample()
+                                        .orElseThrow()
+                                        .expansionOf(source.id(), query.plan()));
                     }
                     calls.add(answer.calls(), weight);
                     boundarySpans.add(JoinedSplitTraces.sourceOf(source, answer.fragments()));
@@ -507,7 +545,7 @@ public final class FilteredTraces {
         calls.addLinks(
                 new FragmentJoin(boundarySpans),
                 query.plan(),
-                source -> query.choice().weightOfSplit() * range.weightOf(source));
+                source -> query.choice().weightOfSplit() * readPlan().weightOf(source));
     }
 
     /** Returns whether any of the traces counted so far was sampled before it was stored. */
@@ -551,7 +589,7 @@ public final class FilteredTraces {
      * enough, even though it must put together each trace that is stored in several blocks.
      */
     public boolean isSmall() {
-        return range.isSmall();
+        return readPlan().isSmall();
     }
 
     /**
@@ -560,14 +598,17 @@ public final class FilteredTraces {
      */
     public List<String> warnings() throws InterruptedException {
         List<String> warnings = new ArrayList<>(session.unreadable());
-        if (range.isSampled()) {
-            warnings.add(sampleWarning());
-        } else if (choice().extent().share() < 1) {
+        if (coverage() instanceof BlockSample sample) {
+            BlockSample largest =
+                    errorsOfAll == null ? sample : errorsOfAll.readPlan().sample().orElse(sample);
             warnings.add(
-                    "The time range has too many traces to read them all. Figures that are marked"
-                            + " are estimated from %s of them, and rare ones may be missing."
-                                    .formatted(ReportNumbers.percent(choice.extent().share()))
-                            + " Choose a shorter time to see all.");
+                    largest.warning(
+                            selection.isEverything()
+                                    ? ", and from precomputed counts, which do not join split"
+                                            + " traces"
+                                    : ""));
+        } else {
+            coverage().warning().ifPresent(warnings::add);
         }
         if (choice != null && choice.splitWeight() > 1) {
             warnings.add(
@@ -592,7 +633,7 @@ public final class FilteredTraces {
         Optional<String> duplicates = session.queries().duplicatesWarning(selection.nanos());
         if (duplicates.isPresent()) {
             warnings.add(duplicates.get());
-        } else if (!range.isSampled() && repeats() > 0) {
+        } else if (!readPlan().samplesBlocks() && repeats() > 0) {
             warnings.add(
                     "Some spans of this time were sent twice, or their traces have several roots (%s). They may count twice until their blocks are compacted."
                             .formatted(ReportNumbers.count(repeats(), "case")));
@@ -601,21 +642,5 @@ public final class FilteredTraces {
             warnings.add(THRESHOLDS);
         }
         return warnings;
-    }
-
-    private String sampleWarning() {
-        BlockSample sample =
-                (errorsOfAll != null && errorsOfAll.range.isSampled() ? errorsOfAll.range : range)
-                        .sample();
-        return "The time range has too many traces to read them all. Figures that are marked are"
-                + " estimated from %d of %d blocks, in part if they are large, including those with bursts of errors%s."
-                        .formatted(
-                                sample.counted().size(),
-                                sample.representedCount(),
-                                selection.isEverything()
-                                        ? ", and from precomputed counts, which do not join split"
-                                                + " traces"
-                                        : "")
-                + " Choose a shorter time to see all.";
     }
 }

@@ -38,7 +38,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * The traces of a {@link CountedRange} that may be stored in several blocks, each put together from
+ * The traces of a {@link FactReader} that may be stored in several blocks, each put together from
  * these blocks' summaries, with its outcome and errors. If {@linkplain JoinGroups queriers join
  * them}, it has only the few whose outcome was unsure, and those that were fetched {@link #with} a
  * test. Immutable.
@@ -50,14 +50,7 @@ final class JoinedSplitTraces implements Cacheable {
     /** The judgements that are kept may take the memory for joins divided by this number. */
     private static final int JUDGEMENTS_DIVISOR = 12;
 
-    /**
-     * The limit on the traces that are read in full to find their outcome, {@link
-     * DiagnosisSession.Limits#unsureTraces}, is divided by this number if the time range has over
-     * 200,000 traces or 200 MB. Reading 2,000 scattered traces decodes most pages of their blocks.
-     */
-    private static final int LARGE_RANGE_DIVISOR = 100;
-
-    private final CountedRange.Listed listed;
+    private final OrphanListing listing;
     private final FragmentJoin join;
 
     private final BitSet failing;
@@ -71,39 +64,37 @@ final class JoinedSplitTraces implements Cacheable {
     private final long maxJudgementBytes;
     private long judgementBytes;
 
-    private JoinedSplitTraces(
-            CountedRange.Listed listed, FragmentJoin join, long maxJudgementBytes) {
+    private JoinedSplitTraces(OrphanListing listing, FragmentJoin join, long maxJudgementBytes) {
         this.maxJudgementBytes = maxJudgementBytes;
         this.failing = join.withErrors();
-        this.listed = listed;
+        this.listing = listing;
         this.join = join;
         this.judgements = new JoinedTrace.Judgement[join.size()];
     }
 
     /**
      * Fetches the summaries of the traces that may be stored in several blocks, and puts each trace
-     * together. If the summaries leave the outcome open for no more traces than {@link
-     * DiagnosisSession.Limits#unsureTraces} allows, it reads their spans to decide.
+     * together. If the summaries leave the outcome open for no more traces than {@code most}, it
+     * reads their spans to decide.
      */
-    static JoinedSplitTraces read(DiagnosisSession session, CountedRange range)
+    static JoinedSplitTraces read(DiagnosisSession session, FactReader reader, int most)
             throws InterruptedException {
-        CountedRange.Listed listed = range.listed();
-        int most =
-                session.limits().unsureTraces() / (range.hasFewBytes() ? 1 : LARGE_RANGE_DIVISOR);
+        OrphanListing listing = reader.listing();
+
         long maxBytes = session.queries().maxJoinBytes() / JUDGEMENTS_DIVISOR;
         List<FragmentJoin.SourceRows> fragments = new ArrayList<>();
-        if (range.isJoinedInQueriers()) {
-            SelectedTraces all = SelectedTraces.ofAll(listed.extent(), KeyBloomFilter.NONE);
+        if (reader.isJoinedInQueriers()) {
+            SelectedTraces all = SelectedTraces.ofAll(listing.window(), KeyBloomFilter.NONE);
             JoinedSplitTraces none =
-                    new JoinedSplitTraces(listed, new FragmentJoin(List.of()), maxBytes);
+                    new JoinedSplitTraces(listing, new FragmentJoin(List.of()), maxBytes);
             if (most > 0
-                    && none.fetch(range, all, new SelectSplitTraces.Unsure(), most, fragments)) {
+                    && none.fetch(reader, all, new SelectSplitTraces.Unsure(), most, fragments)) {
                 return none;
             }
-        } else if (!listed.orphans().traces().isEmpty()) {
+        } else if (!listing.orphans().traces().isEmpty()) {
             long[] bytes = {0};
-            range.ask(
-                    listed.orphans().fragmentsIn(listed.extent()),
+            reader.ask(
+                    listing.orphans().fragmentsIn(listing.window()),
                     true,
                     (source, answer) -> {
                         fragments.add(sourceOf(source, answer.fragments()));
@@ -111,16 +102,16 @@ final class JoinedSplitTraces implements Cacheable {
                     });
         }
         JoinedSplitTraces traces =
-                new JoinedSplitTraces(listed, new FragmentJoin(fragments), maxBytes);
+                new JoinedSplitTraces(listing, new FragmentJoin(fragments), maxBytes);
         List<Integer> unsure = traces.judge(most);
-        if (unsure.size() <= most && !listed.extent().onlyErrors()) {
+        if (unsure.size() <= most && !listing.window().onlyErrors()) {
             traces.judgeBySpans(unsure, session);
         }
         return traces;
     }
 
     static FragmentJoin.SourceRows sourceOf(SourceSlice source, TraceFacts rows) {
-        return new FragmentJoin.SourceRows(source.key(), FactSource.saltOf(source.tenant()), rows);
+        return new FragmentJoin.SourceRows(source.id(), FactSource.saltOf(source.tenant()), rows);
     }
 
     /**
@@ -128,15 +119,15 @@ final class JoinedSplitTraces implements Cacheable {
      * group. It may have others too.
      */
     JoinedSplitTraces with(
-            CountedRange range, SelectedTraces choice, SelectSplitTraces.Wanted wanted, int limit)
+            FactReader reader, SelectedTraces choice, SelectSplitTraces.Wanted wanted, int limit)
             throws InterruptedException {
-        if (!range.isJoinedInQueriers()) {
+        if (!reader.isJoinedInQueriers()) {
             return this;
         }
         List<FragmentJoin.SourceRows> fragments = new ArrayList<>(join.sources());
-        fetch(range, choice, wanted, limit, fragments);
+        fetch(reader, choice, wanted, limit, fragments);
         JoinedSplitTraces more =
-                new JoinedSplitTraces(listed, new FragmentJoin(fragments), maxJudgementBytes);
+                new JoinedSplitTraces(listing, new FragmentJoin(fragments), maxJudgementBytes);
         more.judge(0);
         // These traces come first, and keep what their spans have shown.
         System.arraycopy(judgements, 0, more.judgements, 0, judgements.length);
@@ -145,7 +136,7 @@ final class JoinedSplitTraces implements Cacheable {
 
     /** Adds the fragments of wanted traces to a list, and returns whether there are more. */
     private boolean fetch(
-            CountedRange range,
+            FactReader reader,
             SelectedTraces choice,
             SelectSplitTraces.Wanted wanted,
             int limit,
@@ -153,7 +144,7 @@ final class JoinedSplitTraces implements Cacheable {
             throws InterruptedException {
         HashIndex held = keys();
         boolean[] isCut = {false};
-        range.<SelectSplitTraces.Result>join(
+        reader.<SelectSplitTraces.Result>join(
                 choice.extent(),
                 orphans ->
                         narrow(wanted, orphans)
@@ -191,17 +182,17 @@ final class JoinedSplitTraces implements Cacheable {
 
     /** Has queriers count the selected split traces that this set lacks, if there are any. */
     void countOthers(
-            CountedRange range,
+            FactReader reader,
             SelectedTraces choice,
             CountSpec plan,
             boolean withErrorDetails,
             Consumer<TraceCounts> counts)
             throws InterruptedException {
-        if (!range.isJoinedInQueriers()) {
+        if (!reader.isJoinedInQueriers()) {
             return;
         }
         HashIndex held = keys();
-        range.<TraceCounts>join(
+        reader.<TraceCounts>join(
                 choice.extent(),
                 orphans ->
                         orphans.count() == 0
@@ -241,7 +232,7 @@ final class JoinedSplitTraces implements Cacheable {
                             ERROR_BYTES + (types.add(error.type()) ? ERROR_TYPE_BYTES : 0);
                 }
             }
-            if (!judged.isSure() && judged.isIn(listed.extent())) {
+            if (!judged.isSure() && judged.isIn(listing.window())) {
                 unsure.add(trace);
             }
         }
@@ -261,7 +252,7 @@ final class JoinedSplitTraces implements Cacheable {
         numbers.keySet().removeAll(ofSeveralTenants);
         List<Located> located = new ArrayList<>();
         numbers.forEach((id, trace) -> located.add(new Located(id, get(trace).sources())));
-        DiagnosisFilter search = DiagnosisFilter.around(listed.extent()).with(DetailsHint.ERRORS);
+        DiagnosisFilter search = DiagnosisFilter.around(listing.window()).with(DetailsHint.ERRORS);
         for (List<Located> some : Lists.partition(located, 200)) {
             for (TraceMatch match : session.search(search, 1, some)) {
                 int trace = numbers.get(match.traceId());
@@ -270,8 +261,8 @@ final class JoinedSplitTraces implements Cacheable {
         }
     }
 
-    CountedRange.Listed listed() {
-        return listed;
+    OrphanListing listing() {
+        return listing;
     }
 
     /** Returns the number of traces. */
@@ -310,7 +301,7 @@ final class JoinedSplitTraces implements Cacheable {
         if (judgement == null) {
             judgement =
                     failing.get(trace)
-                            ? JoinedTrace.Judgement.of(fragments, listed.extent().onlyErrors())
+                            ? JoinedTrace.Judgement.of(fragments, listing.window().onlyErrors())
                             : JoinedTrace.Judgement.NO_ERRORS;
         }
         return new JoinedTrace(fragments, judgement);
@@ -322,14 +313,13 @@ final class JoinedSplitTraces implements Cacheable {
      */
     double samplingHashOf(JoinedTrace trace) {
         return SampleCallTrees.samplingHashOf(
-                trace.rows().hash(trace.row()), listed.orphans().haveRandomIds(), listed.extent());
+                trace.rows().hash(trace.row()),
+                listing.orphans().haveRandomIds(),
+                listing.window());
     }
 
     @Override
     public long memoryBytes() {
-        return listed.memoryBytes()
-                + join.memoryBytes()
-                + (long) Integer.BYTES * judgements.length
-                + judgementBytes;
+        return join.memoryBytes() + (long) Integer.BYTES * judgements.length + judgementBytes;
     }
 }

@@ -53,7 +53,7 @@ public final class MarkedCounts {
         boolean hasGuesses =
                 strata.keySet().stream().anyMatch(one -> (one.variant() & CountKey.UNSURE) != 0);
         // Of a long range, the counts of requests are better than any sample of errors.
-        boolean isSampled = population.range().isSampled();
+        boolean isSampled = population.readPlan().samplesBlocks();
         return new Requests(
                 strata,
                 total,
@@ -67,7 +67,8 @@ public final class MarkedCounts {
     }
 
     private Count sum(Map<CountKey, CountHistogram> strata, Predicate<Outcome> wanted) {
-        boolean isScaled = population.range().isSampled() && !population.selection().isEverything();
+        boolean isScaled =
+                population.readPlan().samplesBlocks() && !population.selection().isEverything();
         Count sum = Count.NONE;
         for (Map.Entry<CountKey, CountHistogram> one : strata.entrySet()) {
             double weight = one.getKey().adjustedCount();

@@ -15,7 +15,7 @@ import io.tempo.querier.facts.SumStoredCounts;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
-import io.tempo.querier.frontend.DiagnosisQueries;
+import io.tempo.querier.frontend.FactJobs;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.job.SumsQuery;
 
@@ -35,11 +35,11 @@ final class StoredSums {
     private static final ReadWindow ALL_TIMES = ReadWindow.of(0, CountSpec.MAX_SECOND);
 
     private final DiagnosisSession session;
-    private final DiagnosisQueries queries;
+    private final FactJobs jobs;
 
     StoredSums(DiagnosisSession session) {
         this.session = session;
-        this.queries = session.queries();
+        this.jobs = session.facts();
     }
 
     /** Returns the counts of a plan to the second, with a job for each block. */
@@ -73,9 +73,9 @@ final class StoredSums {
         long to = Math.max(from, end / step * step);
         if (from < to) {
             List<SourceSlice> rest =
-                    queries.readSums(
+                    jobs.readSums(
                             new SumsQuery.Counts(stored, all.plan(), from, to),
-                            sourcesIn(ReadWindow.of(from, to - 1)),
+                            sourcesIn(ReadWindow.of(from, to - 1), true),
                             (sum, _) -> {
                                 all.add(sum.table());
                                 session.hold(all.memoryBytes());
@@ -101,9 +101,9 @@ final class StoredSums {
 
     private void addExactly(CountSpec plan, CountTable all) throws InterruptedException {
         SumStoredCounts query = new SumStoredCounts(plan);
-        queries.ask(
+        jobs.ask(
                 query,
-                sourcesIn(query.extent()),
+                sourcesIn(query.extent(), false),
                 (_, answer) -> {
                     all.add(answer.countTable());
                     session.hold(all.memoryBytes());
@@ -122,7 +122,7 @@ final class StoredSums {
                     session.holdJoin(routes.memoryBytes());
                 };
         List<SourceSlice> rest =
-                queries.readSums(query, sourcesIn(time), (sum, _) -> add.accept(sum));
+                jobs.readSums(query, sourcesIn(time, true), (sum, _) -> add.accept(sum));
         ask(
                 rest,
                 new CountRoutes(SelectedTraces.ofAll(ALL_TIMES, KeyBloomFilter.NONE), stepSeconds),
@@ -132,8 +132,12 @@ final class StoredSums {
         return routes;
     }
 
-    private List<SourceSlice> sourcesIn(ReadWindow time) throws InterruptedException {
-        return CountedRange.near(queries.sources(), time, 0);
+    private List<SourceSlice> sourcesIn(ReadWindow time, boolean fromDayFiles)
+            throws InterruptedException {
+        List<SourceSlice> all = jobs.sources();
+        return session.planning()
+                .plan(session.budget(), planner -> planner.sums(all, time, fromDayFiles))
+                .sources();
     }
 
     /** Spans in memory are asked only for the wanted time, since they may have no rows yet. */
@@ -143,6 +147,6 @@ final class StoredSums {
             FactQuery ofOthers,
             BiConsumer<SourceSlice, FactResult> answers)
             throws InterruptedException {
-        queries.ask(source -> CountedRange.isBlock(source) ? ofBlocks : ofOthers, sources, answers);
+        jobs.ask(source -> source.isBlock() ? ofBlocks : ofOthers, sources, answers);
     }
 }

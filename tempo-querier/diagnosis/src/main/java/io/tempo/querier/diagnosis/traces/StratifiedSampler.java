@@ -10,6 +10,7 @@ import io.tempo.core.index.facts.TraceFacts;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TraceOrder;
+import io.tempo.core.split.SourceId;
 import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.facts.FactResult;
 import io.tempo.querier.facts.SampleCallTrees;
@@ -88,7 +89,7 @@ public final class StratifiedSampler {
 
     /** A sampled trace, with its spans from each block and the keys of these blocks. */
     private record Drawn(
-            TraceId id, List<CallTreeBuilder.Fragment> fragments, Set<Object> sources) {}
+            TraceId id, List<CallTreeBuilder.Fragment> fragments, Set<SourceId> sources) {}
 
     /**
      * Computes the sampling rates for a population.
@@ -102,12 +103,12 @@ public final class StratifiedSampler {
         this.counts = population.strata().byStratum();
         this.choice = population.choice();
         this.rates = ratesFor(population.strata(), favoured);
-        CountedRange range = population.range();
-        JoinedSplitTraces known = range.joined();
+        FactReader reader = population.reader();
+        JoinedSplitTraces known = reader.joined();
         this.sampled =
                 new SelectSplitTraces.Sampled(
-                        rates, population.plan(), known.listed().orphans().haveRandomIds());
-        this.joined = known.with(range, choice, sampled, Integer.MAX_VALUE);
+                        rates, population.plan(), known.listing().orphans().haveRandomIds());
+        this.joined = known.with(reader, choice, sampled, Integer.MAX_VALUE);
     }
 
     private SamplingRates ratesFor(StratumSizes all, Set<Long> favoured) {
@@ -161,7 +162,7 @@ public final class StratifiedSampler {
         long[] bytes = {0};
         HashIndex split = drawSplit();
         population
-                .range()
+                .reader()
                 .ask(
                         new SampleCallTrees(
                                 new SelectedTraces(
@@ -205,8 +206,8 @@ public final class StratifiedSampler {
 
     private double blockWeightOf(long key, Drawn trace) {
         return joined.find(key) < 0
-                ? population.range().weightOf(trace.sources.iterator().next())
-                : population.range().weightOf(joined.get(joined.find(key)));
+                ? population.readPlan().weightOf(trace.sources.iterator().next())
+                : population.readPlan().weightOf(joined.get(joined.find(key)));
     }
 
     private HashIndex drawSplit() {
@@ -215,7 +216,7 @@ public final class StratifiedSampler {
             if (joined.overlaps(number, population.selection())
                     && choice.selects(joined.key(number))) {
                 JoinedTrace trace = joined.get(number);
-                if (population.range().weightOf(trace) > 0
+                if (population.readPlan().weightOf(trace) > 0
                         && sampled.test(joined.key(number), trace, choice.extent())) {
                     keys.add(joined.key(number));
                 }
@@ -238,7 +239,7 @@ public final class StratifiedSampler {
                             rows.hash(row) + salt,
                             _ -> new Drawn(id, new ArrayList<>(), new HashSet<>()));
             trace.fragments.add(new CallTreeBuilder.Fragment(rows, row, answer.spans(), span));
-            trace.sources.add(source.key());
+            trace.sources.add(source.id());
         }
     }
 

@@ -17,7 +17,7 @@ import io.tempo.querier.diagnosis.SpanSource;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.diagnosis.changes.Changes;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
-import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.plan.TestBudgets;
 
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
@@ -784,8 +784,7 @@ class IncidentProperties {
 
     @Example
     void aShortRangeWithManyIncidentsInManyBlocksRunsAtMost500Jobs() throws Exception {
-        SpanSource source =
-                new SpanSource().within(new DiagnosisSession.Limits(2000, 10_000, 2_000));
+        SpanSource source = new SpanSource().within(TestBudgets.of(2000, 10_000, 2_000));
         for (int minute = 0; minute < 45; minute++) {
             for (int service = 0; service < 12; service++) {
                 boolean isBroken = minute >= 8 + service && minute < 28 + service;

@@ -182,7 +182,7 @@ class ErrorJoinProperties {
         List<FragmentJoin.SourceRows> rows = new ArrayList<>();
         source.ask(
                 session -> {
-                    var queries = session.queries();
+                    var queries = session.facts();
                     List<PackedColumns> lists = new ArrayList<>();
                     queries.ask(
                             new ListOrphans(time, false),
@@ -199,7 +199,7 @@ class ErrorJoinProperties {
                             (block, result) ->
                                     rows.add(
                                             new FragmentJoin.SourceRows(
-                                                    block.key(), 0, result.fragments())));
+                                                    block.id(), 0, result.fragments())));
                     return rows;
                 });
         FragmentJoin join = new FragmentJoin(rows);

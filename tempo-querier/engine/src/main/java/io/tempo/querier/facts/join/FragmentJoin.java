@@ -3,6 +3,7 @@ package io.tempo.querier.facts.join;
 import io.tempo.core.index.facts.HashIndex;
 import io.tempo.core.index.facts.SpanDimensions;
 import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.split.SourceId;
 import io.tempo.core.traceql.SpanKind;
 import io.tempo.querier.facts.scan.FactSource;
 
@@ -43,7 +44,7 @@ public final class FragmentJoin {
      * @param source the key of the block, segment or partition that the job read
      * @param salt see {@link FactSource#salt}
      */
-    public record SourceRows(Object source, long salt, TraceFacts rows) {}
+    public record SourceRows(SourceId source, long salt, TraceFacts rows) {}
 
     /** The part of a trace that one block or segment holds, given as a row in a job's result. */
     public record Fragment(SourceRows source, int row) {

@@ -11,6 +11,7 @@ import io.tempo.core.index.facts.SpanDimensions;
 import io.tempo.core.index.facts.TraceFacts;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.names.OperationNamer;
+import io.tempo.core.split.SourceId;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.traceql.SpanKind;
 import io.tempo.querier.facts.ReadFragments;
@@ -196,7 +197,7 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
      * Returns the key of the one source in which this trace counts if blocks are sampled: that with
      * its first error, by which the blocks were chosen, or else that with its topmost span.
      */
-    public Object countedSource() {
+    public SourceId countedSource() {
         for (FragmentJoin.Fragment fragment :
                 errors().isEmpty() ? List.<FragmentJoin.Fragment>of() : fragments) {
             if (fragment.rows().errors(fragment.row()).stream()
@@ -208,7 +209,7 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
     }
 
     /** Returns the keys of the blocks, segments or partitions that hold spans of this trace. */
-    public List<Object> sources() {
+    public List<SourceId> sources() {
         return fragments.stream().map(fragment -> fragment.source().source()).distinct().toList();
     }
 

@@ -4,6 +4,7 @@ import io.tempo.querier.frontend.ResultCache;
 import io.tempo.querier.frontend.index.IndexUse;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.plan.ReadPlan;
 import io.tempo.querier.sources.Sources;
 
 import java.util.List;
@@ -23,6 +24,9 @@ public interface Explanation {
 
     /** What indexes did before the jobs were planned. */
     default void indexed(IndexUse use) {}
+
+    /** The planner has decided what to read. A query may have several plans. */
+    default void planned(ReadPlan plan) {}
 
     /** A job did not have to be done. */
     default void skipped(PlannedJob job, String reason) {}

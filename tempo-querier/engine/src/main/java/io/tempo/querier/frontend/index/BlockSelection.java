@@ -8,6 +8,7 @@ import io.tempo.querier.job.BlockChoice;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.Task;
 
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
@@ -96,9 +97,12 @@ public final class BlockSelection {
 
     /** Jobs for those row groups and stripes of a job that are left. */
     public List<PlannedJob> cut(PlannedJob planned) {
-        return switch (planned.job().scope()) {
-            case Scope.StoredBlock stored when isIndexed(stored.meta()) -> cut(planned, stored);
-            case Scope.Places places when places.blocks().stream().anyMatch(this::hasStripes) ->
+        return switch (planned.job()) {
+            case Job.Scan(_, Task.OfTables<?> task, Scope.StoredBlock stored, _)
+                    when isIndexed(stored.meta()) ->
+                    cut(planned, task, stored);
+            case Job.Scan(_, _, Scope.Places places, _)
+                    when places.blocks().stream().anyMatch(this::hasStripes) ->
                     planned.byBlock().stream().flatMap(one -> cut(one).stream()).toList();
             default -> List.of(planned);
         };
@@ -132,7 +136,7 @@ public final class BlockSelection {
         return isIndexed(meta) && !choices.get(meta).stripes.isEmpty();
     }
 
-    private List<PlannedJob> cut(PlannedJob planned, Scope.StoredBlock all) {
+    private List<PlannedJob> cut(PlannedJob planned, Task.OfTables<?> task, Scope.StoredBlock all) {
         BlockChoice choice = choices.get(all.meta());
         List<PlannedJob> jobs = new ArrayList<>();
         int first = choice.rowGroups.nextSetBit(all.fromRowGroup());
@@ -145,10 +149,7 @@ public final class BlockSelection {
                 end++;
             }
             Scope scope = new Scope.StoredBlock(all.meta(), first, end, stripes);
-            Job job = new Job(planned.job().tenant(), planned.job().task(), scope);
-            jobs.add(
-                    new PlannedJob(
-                            job, planned.source(), planned.startNanos(), planned.endNanos()));
+            jobs.add(planned.with(new Job.Scan(planned.job().tenant(), task, scope)));
             first = choice.rowGroups.nextSetBit(end);
         }
         return jobs;

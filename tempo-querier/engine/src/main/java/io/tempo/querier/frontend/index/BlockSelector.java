@@ -218,19 +218,19 @@ public final class BlockSelector {
             List<PlannedJob> planned) {
         List<RecentPart> local = selection.localParts(blocks);
         for (List<RecentPart> some : Lists.partition(local, LOCAL_INDEXES_AT_A_TIME)) {
-            Task<?> task = new IndexTask.Select(query, List.of());
+            IndexTask<?> task = new IndexTask.Select(query, List.of());
             planned.add(job(tenant, task, new Scope.Places(some, List.of())));
         }
         if (local.isEmpty()) {
             for (FileBatches.Batch batch : batches(tenant, blocks, selection)) {
-                Task<?> task = new IndexTask.Select(query, batch.files);
+                IndexTask<?> task = new IndexTask.Select(query, batch.files);
                 planned.add(job(tenant, task, new Scope.Places(List.of(), batch.blocks)));
             }
         }
     }
 
-    static PlannedJob job(TenantId tenant, Task<?> task, Scope.Places blocks) {
-        return PlannedJob.ofAnyTime(new Job(tenant, task, blocks), SOURCE);
+    static PlannedJob job(TenantId tenant, IndexTask<?> task, Scope.Places blocks) {
+        return PlannedJob.ofAnyTime(new Job.Index(tenant, task, blocks), SOURCE);
     }
 
     private List<FileBatches.Batch> batches(

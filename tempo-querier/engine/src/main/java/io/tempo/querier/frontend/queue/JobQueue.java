@@ -8,7 +8,9 @@ import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobResult;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -80,12 +82,19 @@ public final class JobQueue implements AutoCloseable {
      * @param free those that can take another one, the one that is next first
      * @param freeForScans those that can take a {@linkplain Job#isScan scan}, in the same order
      * @param overloaded those that are so much busier than another that no job prefers them
+     * @param byFeatures keeps what {@link #supporting} has returned, since each of many jobs asks
      */
     public record Room(
             List<Connection> connected,
             List<Connection> free,
             List<Connection> freeForScans,
-            Set<Connection> overloaded) {
+            Set<Connection> overloaded,
+            QuerierKeys keys,
+            Map<Set<JobFeature>, Room> byFeatures) {
+
+        Room(List<Connection> connected, List<Connection> free, List<Connection> freeForScans, Set<Connection> overloaded) {
+            this(connected, free, freeForScans, overloaded, keysOf(connected), new HashMap<>());
+        }
 
         /**
          * Whether a job can be given to somebody. One that was tried before waits for a querier
@@ -104,7 +113,7 @@ public final class JobQueue implements AutoCloseable {
             if (affinity.isEmpty() || connected.isEmpty()) {
                 return Optional.empty();
             }
-            return Optional.of(connected.get(keysOf(connected).preferredFor(affinity.getAsLong())))
+            return Optional.of(connected.get(keys.preferredFor(affinity.getAsLong())))
                     .filter((scan ? freeForScans : free)::contains)
                     .filter(querier -> !overloaded.contains(querier));
         }
@@ -119,11 +128,13 @@ public final class JobQueue implements AutoCloseable {
         public Room supporting(Set<JobFeature> required) {
             return required.isEmpty()
                     ? this
-                    : new Room(
-                            supporting(connected, required),
-                            supporting(free, required),
-                            supporting(freeForScans, required),
-                            overloaded);
+                    : byFeatures.computeIfAbsent(
+                            required,
+                            _ -> new Room(
+                                    supporting(connected, required),
+                                    supporting(free, required),
+                                    supporting(freeForScans, required),
+                                    overloaded));
         }
 
         private static List<Connection> supporting(List<Connection> all, Set<JobFeature> required) {

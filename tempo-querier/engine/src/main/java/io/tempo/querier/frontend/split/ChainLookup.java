@@ -3,6 +3,7 @@ package io.tempo.querier.frontend.split;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.split.FragmentSource;
+import io.tempo.core.split.SourceId;
 import io.tempo.core.split.TraceChains;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
@@ -33,7 +34,7 @@ public final class ChainLookup {
             SplitContext context,
             List<SourceSlice> fragments,
             Stream<SourceSlice> sources,
-            Set<Object> searched,
+            Set<SourceId> searched,
             HashRange range,
             boolean usesRanges)
             throws InterruptedException {
@@ -45,7 +46,7 @@ public final class ChainLookup {
         TraceChains<SourceSlice> chains =
                 new TraceChains<>(
                         sources.filter(source -> !usesRanges || source.hashRange().overlaps(range))
-                                .filter(source -> !searched.contains(source.key()))
+                                .filter(source -> !searched.contains(source.id()))
                                 .toList(),
                         SourceSlice::times,
                         FragmentSource::areNeighbours);
@@ -70,7 +71,7 @@ public final class ChainLookup {
                     });
         }
         chains.fragments().forEach((source, traces) -> found.add(source.with(traces)));
-        found.removeIf(fragment -> searched.contains(fragment.key()));
+        found.removeIf(fragment -> searched.contains(fragment.id()));
         return found;
     }
 }

@@ -2,6 +2,7 @@ package io.tempo.querier.frontend.split;
 
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
+import io.tempo.core.split.SourceId;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
@@ -22,7 +23,7 @@ public final class FailingFragments {
     private final Map<Key, Failing> known = new HashMap<>();
     private int tests;
 
-    private record Key(Object source, int test) {}
+    private record Key(SourceId source, int test) {}
 
     /** Some of the split traces of a source, by their indexes. */
     private record Failing(TraceIds split, BitSet indexes) {
@@ -34,10 +35,13 @@ public final class FailingFragments {
     /** Records which fragments a scan has found to fail each test. */
     public void add(Job scan, List<TraceIds> failing) {
         tests = Math.max(tests, failing.size());
+        if (!(scan.scope() instanceof Scope.Source source)) {
+            return;
+        }
         for (int test = 0; test < failing.size(); test++) {
             Failing fragments =
                     known.computeIfAbsent(
-                            new Key(SourceSlice.keyOf(scan.tenant(), scan.scope()), test),
+                            new Key(source.id(scan.tenant()), test),
                             _ -> new Failing(scan.subset().without(), new BitSet()));
             failing.get(test).stream()
                     .mapToInt(fragments.split::indexOf)
@@ -51,14 +55,14 @@ public final class FailingFragments {
      * left.
      */
     public Optional<PlannedJob> narrow(PlannedJob join) {
-        List<SourceSlice> shares = ((Scope.Shares) join.job().scope()).shares();
+        Job.Scan job = (Job.Scan) join.job();
+        List<SourceSlice> shares = ((Scope.Shares) job.scope()).shares();
         for (int test = 0; test < tests; test++) {
             shares = passing(shares, test);
         }
         return shares.isEmpty()
                 ? Optional.empty()
-                : Optional.of(
-                        JoinPlanner.jobOn(join.job().task(), shares, SourceSlice.timesOf(shares)));
+                : Optional.of(JoinPlanner.jobOn(job.task(), shares, SourceSlice.timesOf(shares)));
     }
 
     /** Forgets all fragments. */
@@ -69,7 +73,7 @@ public final class FailingFragments {
     private List<SourceSlice> passing(List<SourceSlice> shares, int test) {
         List<TraceIds> bySource = new ArrayList<>();
         for (SourceSlice share : shares) {
-            Failing fragments = known.get(new Key(share.key(), test));
+            Failing fragments = known.get(new Key(share.id(), test));
             bySource.add(share.traces().filter(id -> fragments == null || !fragments.contains(id)));
         }
         TraceIds any = TraceIds.union(bySource);

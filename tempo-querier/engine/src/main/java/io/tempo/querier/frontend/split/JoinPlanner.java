@@ -2,6 +2,7 @@ package io.tempo.querier.frontend.split;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.split.FragmentSource;
@@ -20,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 
 /**
  * Plans the jobs that join split traces and evaluate the query on them. A job covers a range of
@@ -148,16 +150,26 @@ public final class JoinPlanner {
      * Returns one job on some sources, whose traces start within {@code times}. The job's time ends
      * later if a block has a trace from a clock that is ahead.
      */
-    public static PlannedJob jobOn(Task<?> task, List<SourceSlice> shares, Bounds times) {
+    public static PlannedJob jobOn(
+            BiFunction<TenantId, Scope.Shares, Job> job, List<SourceSlice> shares, Bounds times) {
         long end =
                 shares.stream()
                         .flatMap(share -> share.source().block().stream())
                         .mapToLong(BlockMeta::latestStartNanos)
                         .reduce(times.max(), Math::max);
         return new PlannedJob(
-                new Job(shares.getFirst().tenant(), task, new Scope.Shares(shares)),
+                job.apply(shares.getFirst().tenant(), new Scope.Shares(shares)),
                 Scope.Shares.NAME,
                 times.min(),
                 end);
+    }
+
+    /** Returns one job that evaluates a task on the joined traces of some sources. */
+    public static PlannedJob jobOn(Task.OfTables<?> task, List<SourceSlice> shares, Bounds times) {
+        return jobOn((tenant, scope) -> new Job.Scan(tenant, task, scope), shares, times);
+    }
+
+    static PlannedJob jobOn(Task.FindSplit task, List<SourceSlice> shares, Bounds times) {
+        return jobOn((tenant, scope) -> new Job.FindSplit(tenant, task, scope), shares, times);
     }
 }

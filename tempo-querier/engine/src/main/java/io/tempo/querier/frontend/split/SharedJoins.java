@@ -23,7 +23,7 @@ public final class SharedJoins {
     /** It is short, since nothing tells this cache of late spans or of redactions. */
     private static final Duration LIFETIME = Duration.ofSeconds(10);
 
-    private final AsyncCache<Object, Cacheable> joins;
+    private final AsyncCache<Record, Cacheable> joins;
 
     /** Makes a join. */
     @FunctionalInterface
@@ -37,7 +37,7 @@ public final class SharedJoins {
                 Caffeine.newBuilder()
                         .maximumWeight(0)
                         .weigher(
-                                (Object _, Cacheable join) ->
+                                (Record _, Cacheable join) ->
                                         Ints.saturatedCast(join.memoryBytes()))
                         .expireAfterWrite(LIFETIME)
                         .scheduler(Scheduler.systemScheduler())
@@ -56,7 +56,7 @@ public final class SharedJoins {
      * @param isWhole tells whether a join that this request has made may serve others
      */
     public <T extends Cacheable> T get(
-            Object key, Class<T> type, Joining<T> joining, BooleanSupplier isWhole)
+            Record key, Class<T> type, Joining<T> joining, BooleanSupplier isWhole)
             throws InterruptedException {
         CompletableFuture<Cacheable> own = new CompletableFuture<>();
         CompletableFuture<Cacheable> other = joins.asMap().putIfAbsent(key, own);

@@ -10,6 +10,7 @@ import io.tempo.core.model.HashRange;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 import io.tempo.core.split.FragmentSource;
+import io.tempo.core.split.SourceId;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SourceSlice;
@@ -237,8 +238,8 @@ final class SplitPlanner {
     }
 
     private void addJob(List<SourceSlice> targets, HashRange range) {
-        Map<Object, SourceSlice> compared = new LinkedHashMap<>();
-        targets.forEach(target -> compared.put(target.key(), target));
+        Map<SourceId, SourceSlice> compared = new LinkedHashMap<>();
+        targets.forEach(target -> compared.put(target.id(), target));
         Bounds times = SourceSlice.timesOf(targets);
         List<SourceSlice> near =
                 where(
@@ -247,7 +248,7 @@ final class SplitPlanner {
                                         && rangeOf(source).overlaps(range));
         for (SourceSlice source : near) {
             if (targets.stream().anyMatch(target -> areCompared(target, source))) {
-                compared.putIfAbsent(source.key(), source);
+                compared.putIfAbsent(source.id(), source);
             }
         }
         if (compared.size() > 1) {

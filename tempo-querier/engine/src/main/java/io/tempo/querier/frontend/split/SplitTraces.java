@@ -13,7 +13,9 @@ import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
+import io.tempo.core.split.SourceId;
 import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.Job;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SourceSlice;
@@ -57,18 +59,18 @@ public final class SplitTraces {
     private final List<SourceSlice> reachable;
 
     /** The keys of the targets of pending jobs. */
-    private final Multiset<Object> unknown = HashMultiset.create();
+    private final Multiset<SourceId> unknown = HashMultiset.create();
 
-    private final Map<Object, SourceSlice> found = new LinkedHashMap<>();
+    private final Map<SourceId, SourceSlice> found = new LinkedHashMap<>();
 
     /** The fragments that the last round has added to {@link #found}. */
-    private final Map<Object, SourceSlice> fresh = new LinkedHashMap<>();
+    private final Map<SourceId, SourceSlice> fresh = new LinkedHashMap<>();
 
     /** By the key of a source, the ranges in which it was compared with all its neighbours. */
-    private final SetMultimap<Object, HashRange> compared = HashMultimap.create();
+    private final SetMultimap<SourceId, HashRange> compared = HashMultimap.create();
 
     /** The keys of the targets whose traces have all been evaluated, and whose ids were dropped. */
-    private final Set<Object> released = new HashSet<>();
+    private final Set<SourceId> released = new HashSet<>();
 
     private long fragments;
 
@@ -89,15 +91,15 @@ public final class SplitTraces {
     }
 
     private static List<SourceSlice> sourcesOf(PlannedJob find) {
-        return ((Scope.Shares) find.job().scope()).shares();
+        return ((Job.FindSplit) find.job()).scope().shares();
     }
 
     private static Task.FindSplit taskOf(PlannedJob find) {
-        return (Task.FindSplit) find.job().task();
+        return ((Job.FindSplit) find.job()).task();
     }
 
-    private static Stream<Object> targetsOf(PlannedJob find) {
-        return sourcesOf(find).stream().limit(taskOf(find).targets()).map(SourceSlice::key);
+    private static Stream<SourceId> targetsOf(PlannedJob find) {
+        return sourcesOf(find).stream().limit(taskOf(find).targets()).map(SourceSlice::id);
     }
 
     /** A query is partial if it would have to hold more fragments at a time. */
@@ -194,7 +196,7 @@ public final class SplitTraces {
         HashRange range = taskOf(result.job).range();
         List<SourceSlice> edge = new ArrayList<>();
         for (SourceSlice share : result.shares) {
-            Set<HashRange> done = compared.get(share.key());
+            Set<HashRange> done = compared.get(share.id());
             if (!done.contains(range) && !done.contains(HashRange.ALL)) {
                 edge.add(
                         share.with(
@@ -207,8 +209,8 @@ public final class SplitTraces {
             }
         }
         if (sizeOf(edge) > 0) {
-            Set<Object> searched =
-                    Set.copyOf(Lists.transform(sourcesOf(result.job), SourceSlice::key));
+            Set<SourceId> searched =
+                    Set.copyOf(Lists.transform(sourcesOf(result.job), SourceSlice::id));
             add(
                     ChainLookup.follow(
                             context, edge, reachable.stream(), searched, range, task.usesIndex()));
@@ -223,7 +225,7 @@ public final class SplitTraces {
         }
         context.holdPlan(FRAGMENT_BYTES * (fragments + more));
         for (SourceSlice share : shares) {
-            Object key = share.key();
+            SourceId key = share.id();
             TraceIds known = tracesOf(key);
             SourceSlice added = share.with(share.traces().filter(id -> !known.contains(id)));
             if (!added.traces().isEmpty() && !released.contains(key)) {
@@ -245,11 +247,11 @@ public final class SplitTraces {
             return;
         }
         fresh.clear();
-        Set<Object> needed = new HashSet<>(unknown.elementSet());
+        Set<SourceId> needed = new HashSet<>(unknown.elementSet());
         scans.stream().flatMap(this::keysOf).forEach(needed::add);
         released.addAll(Sets.difference(compared.keySet(), needed));
         // A later job finds a trace again in its neighbours, where it must count as known.
-        pending.forEach(job -> sourcesOf(job).forEach(source -> needed.add(source.key())));
+        pending.forEach(job -> sourcesOf(job).forEach(source -> needed.add(source.id())));
         found.keySet().removeIf(key -> released.contains(key) || !needed.contains(key));
         fragments = sizeOf(List.copyOf(found.values()));
     }
@@ -258,7 +260,7 @@ public final class SplitTraces {
         return a.with(a.traces().union(b.traces()));
     }
 
-    private TraceIds tracesOf(Object source) {
+    private TraceIds tracesOf(SourceId source) {
         return found.containsKey(source) ? found.get(source).traces() : TraceIds.NONE;
     }
 
@@ -308,13 +310,15 @@ public final class SplitTraces {
             return scan.byBlock().stream().flatMap(this::without);
         }
         boolean isRemote = scan.job().scope() instanceof Scope.Partitions;
-        return Stream.of(scan.with(new TraceSubset(TraceIds.union(split), isRemote)));
+        Job.Scan job = (Job.Scan) scan.job();
+        TraceSubset subset = new TraceSubset(TraceIds.union(split), isRemote);
+        return Stream.of(scan.with(new Job.Scan(job.tenant(), job.task(), job.scope(), subset)));
     }
 
-    private Stream<Object> keysOf(PlannedJob scan) {
+    private Stream<SourceId> keysOf(PlannedJob scan) {
         TenantId tenant = scan.job().tenant();
         if (!(scan.job().scope() instanceof Scope.Partitions all)) {
-            return scan.byBlock().stream().map(one -> SourceSlice.keyOf(tenant, one.job().scope()));
+            return scan.byBlock().stream().map(one -> one.slice().id());
         }
         // Partitions that have moved are several sources.
         return Stream.concat(
@@ -325,7 +329,7 @@ public final class SplitTraces {
                                 share.tenant().equals(tenant)
                                         && share.source() instanceof Scope.Partitions some
                                         && all.numbers().containsAll(some.numbers()))
-                .map(SourceSlice::key)
+                .map(SourceSlice::id)
                 .distinct();
     }
 }

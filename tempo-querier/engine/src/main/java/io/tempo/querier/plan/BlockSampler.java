@@ -1,12 +1,12 @@
-package io.tempo.querier.diagnosis.traces;
+package io.tempo.querier.plan;
 
 import com.google.common.hash.Hashing;
 
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.index.facts.ErrorBursts;
 import io.tempo.core.index.facts.ErrorsByBlock;
+import io.tempo.core.split.SourceId;
 import io.tempo.querier.facts.scan.ReadWindow;
-import io.tempo.querier.frontend.SourceTimes;
 import io.tempo.querier.job.SourceSlice;
 
 import java.nio.charset.StandardCharsets;
@@ -35,7 +35,7 @@ import java.util.stream.IntStream;
  *   <li>A sample for counting errors also gets a block for each error that it still lacks.
  * </ol>
  *
- * <p>The same blocks give the same sample, so the requests of a page agree. Not thread-safe.
+ * <p>The same blocks give the same sample, so the requests of a page agree. Immutable.
  */
 final class BlockSampler {
     /** Bursts of one error are separate if they are further apart than this. */
@@ -65,41 +65,39 @@ final class BlockSampler {
     private record Burst(CountKey error, List<Integer> blocks, double score, int rank) {}
 
     /**
-     * Reads the times and the error counts of the blocks.
+     * Scores the errors of the blocks.
      *
      * @param sources all sources within reach of the time range
-     * @param candidates those in the range that may match the filter
+     * @param all the blocks in the range that may match the filter
      */
     BlockSampler(
-            DiagnosisSession session,
             ReadWindow extent,
             List<SourceSlice> sources,
-            List<SourceSlice> candidates)
-            throws InterruptedException {
+            List<SourceSlice> all,
+            SourceStatistics statistics)
+            throws MissingStatistics {
         this.extent = extent;
-        List<SourceSlice> all = candidates.stream().filter(CountedRange::isBlock).toList();
-        ErrorsByBlock errorsOfAll = session.queries().errorsOf(all);
-        times = session.queries().times();
-        times.read(all);
+        ErrorsByBlock errorsOfAll = statistics.errorsOf(all);
+        times = statistics.timesOf(all);
         this.sources = byTime(sources);
         blocks = byTime(all).stream().filter(block -> shareOf(block) > 0).toList();
         tracesInRange =
                 blocks.stream()
-                        .mapToDouble(block -> shareOf(block) * CountedRange.tracesOf(block))
+                        .mapToDouble(block -> shareOf(block) * SourceSizes.tracesOf(block))
                         .toArray();
-        Map<Object, Integer> numbers = new HashMap<>();
+        Map<SourceId, Integer> numbers = new HashMap<>();
         double[] scoredTraces = tracesInRange.clone();
         for (int block = 0; block < blocks.size(); block++) {
             if (shareOf(blocks.get(block)) >= MIN_SHARE_FOR_ERRORS) {
-                numbers.put(blocks.get(block).key(), block);
-                scoredTraces[block] = (double) CountedRange.tracesOf(blocks.get(block));
+                numbers.put(blocks.get(block).id(), block);
+                scoredTraces[block] = (double) SourceSizes.tracesOf(blocks.get(block));
             }
         }
         int[] renumbered =
-                all.stream().mapToInt(one -> numbers.getOrDefault(one.key(), -1)).toArray();
+                all.stream().mapToInt(one -> numbers.getOrDefault(one.id(), -1)).toArray();
         errors = new ErrorsByBlock(blocks.size());
         errors.add(errorsOfAll, block -> renumbered[block]);
-        session.keep(errors.memoryBytes());
+
         errorsByCount = errors.mostFrequentFirst();
         scored = new ErrorBursts(errors, scoredTraces);
     }
@@ -113,9 +111,21 @@ final class BlockSampler {
                 .map(one -> Map.entry(times.positionOf(one), one))
                 .sorted(
                         Map.Entry.<Long, SourceSlice>comparingByKey()
-                                .thenComparing(one -> one.getValue().key().toString()))
+                                .thenComparing(one -> one.getValue().id().toString()))
                 .map(Map.Entry::getValue)
                 .toList();
+    }
+
+    ReadWindow window() {
+        return extent;
+    }
+
+    SourceTimes times() {
+        return times;
+    }
+
+    long memoryBytes() {
+        return errors.memoryBytes();
     }
 
     /** Returns all sources within reach of the time range. */
@@ -140,19 +150,19 @@ final class BlockSampler {
                     ofErrors && !limit.isForced() ? Math.ceilDiv(left, 3) : left, representatives);
             drawMissingErrors(limit.blocks(), representatives);
         }
-        Map<Object, List<SourceSlice>> represented = new LinkedHashMap<>();
+        Map<SourceId, List<SourceSlice>> represented = new LinkedHashMap<>();
         List<SourceSlice> counted = new ArrayList<>();
         drawn(representatives).forEach(block -> counted.add(blocks.get(block)));
-        sources.stream().filter(source -> !CountedRange.isBlock(source)).forEach(counted::add);
-        counted.forEach(source -> represented.put(source.key(), new ArrayList<>(List.of(source))));
+        sources.stream().filter(source -> !source.isBlock()).forEach(counted::add);
+        counted.forEach(source -> represented.put(source.id(), new ArrayList<>(List.of(source))));
         for (int block = 0; block < blocks.size(); block++) {
             if (representatives[block] != block) {
-                represented.get(blocks.get(representatives[block]).key()).add(blocks.get(block));
+                represented.get(blocks.get(representatives[block]).id()).add(blocks.get(block));
             }
         }
         return new BlockSample(
-                extent,
-                times,
+                this,
+                limit,
                 counted,
                 represented,
                 neighboursOf(represented.keySet(), limit.neighbours()));
@@ -287,7 +297,7 @@ final class BlockSampler {
     private double drawOrderOf(int block) {
         long hash =
                 Hashing.farmHashFingerprint64()
-                        .hashString(blocks.get(block).key().toString(), StandardCharsets.UTF_8)
+                        .hashString(blocks.get(block).id().toString(), StandardCharsets.UTF_8)
                         .asLong();
         return -Math.log(Math.scalb((double) (hash >>> 11) + 1, -53)) / tracesInRange[block];
     }
@@ -308,14 +318,14 @@ final class BlockSampler {
     }
 
     /** Returns the blocks just before and after the counted ones, in their hash ranges. */
-    private List<SourceSlice> neighboursOf(Set<Object> counted, int size) {
+    private List<SourceSlice> neighboursOf(Set<SourceId> counted, int size) {
         Set<Integer> neighbours = new LinkedHashSet<>();
         for (int at = 0; at < sources.size(); at++) {
             SourceSlice source = sources.get(at);
-            if (!counted.contains(source.key())) {
+            if (!counted.contains(source.id())) {
                 continue;
             }
-            var reach = CountedRange.secondsOf(source, extent.reachSeconds());
+            var reach = SourceSizes.secondsOf(source, extent.reachSeconds());
             for (int direction : List.of(-1, 1)) {
                 int next = at + direction;
                 while (next >= 0
@@ -325,8 +335,8 @@ final class BlockSampler {
                 }
                 if (next >= 0
                         && next < sources.size()
-                        && !counted.contains(sources.get(next).key())
-                        && reach.isConnected(CountedRange.secondsOf(sources.get(next), 0))) {
+                        && !counted.contains(sources.get(next).id())
+                        && reach.isConnected(SourceSizes.secondsOf(sources.get(next), 0))) {
                     neighbours.add(next);
                 }
             }

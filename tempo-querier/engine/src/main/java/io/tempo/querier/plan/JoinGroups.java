@@ -1,9 +1,7 @@
-package io.tempo.querier.diagnosis.traces;
+package io.tempo.querier.plan;
 
 import io.tempo.core.model.HashRange;
-import io.tempo.querier.facts.scan.ReadWindow;
-import io.tempo.querier.frontend.DiagnosisQueries;
-import io.tempo.querier.job.JobFeature;
+import io.tempo.core.split.SourceId;
 import io.tempo.querier.job.SourceSlice;
 
 import java.util.ArrayList;
@@ -16,43 +14,19 @@ import java.util.stream.IntStream;
 
 /**
  * Divides the sources of a time range into groups that share no trace, by their hash ranges. A
- * querier joins the split traces of each group. There is only one group if the time range has few
- * traces, or if a source covers all hashes, as in monolithic mode; the query-frontend then joins
- * them itself. Immutable.
+ * querier joins the split traces of each group. Immutable.
  *
- * @param count the number of groups, which are numbered from 0
- * @param bySource the group of each source, by its key; empty if there is only one group
+ * @param count the number of groups, at least two, which are numbered from 0
  */
-record JoinGroups(int count, Map<Object, Integer> bySource) {
-
-    static final JoinGroups ONE = new JoinGroups(1, Map.of());
+public record JoinGroups(int count, Map<SourceId, Integer> bySource) implements JoinStrategy {
 
     private record Interval(HashRange range, int source) {}
 
-    /** Returns the groups of the sources that are read for {@code extent}. */
-    static JoinGroups of(DiagnosisSession session, List<SourceSlice> sources, ReadWindow extent)
-            throws InterruptedException {
-        DiagnosisQueries queries = session.queries();
-        double traces =
-                extent.share() * CountedRange.traces(sources, extent, extent.reachSeconds());
-        int wanted =
-                (int) Math.min(sources.size(), traces / (double) session.limits().tracesPerJoin());
-        List<SourceSlice> blocks =
-                sources.stream().filter(one -> one.stored().isPresent()).toList();
-        // Live-stores are asked for their ranges only if that can help.
-        if (wanted < 2
-                || sources.stream().anyMatch(one -> one.source().isOfView())
-                || !queries.queriersSupport(JobFeature.RANGE_JOINS)
-                || of(blocks, block -> List.of(block.hashRange()), wanted).count == 1) {
-            return ONE;
-        }
-        Map<Object, List<HashRange>> ofRecent = queries.recentHashRanges();
-        return of(
-                sources, one -> ofRecent.getOrDefault(one.key(), List.of(one.hashRange())), wanted);
-    }
-
-    /** Returns up to {@code most} groups; each source has at least one range. */
-    static JoinGroups of(
+    /**
+     * Returns up to {@code most} groups, or a join in the frontend if there is only one. Each
+     * source has at least one range.
+     */
+    static JoinStrategy of(
             List<SourceSlice> sources, Function<SourceSlice, List<HashRange>> ranges, int most) {
         List<Interval> intervals = new ArrayList<>();
         for (int source = 0; source < sources.size(); source++) {
@@ -61,7 +35,7 @@ record JoinGroups(int count, Map<Object, Integer> bySource) {
             }
         }
         if (intervals.stream().map(one -> one.range.seed()).distinct().count() > 1) {
-            return ONE;
+            return Simple.IN_FRONTEND;
         }
         intervals.sort(Comparator.comparingLong(one -> one.range.min()));
         int[] parents = connect(intervals, sources.size());
@@ -70,12 +44,12 @@ record JoinGroups(int count, Map<Object, Integer> bySource) {
                 one -> components.putIfAbsent(root(parents, one.source), components.size()));
         int count = Math.min(most, components.size());
         if (count < 2) {
-            return ONE;
+            return Simple.IN_FRONTEND;
         }
-        Map<Object, Integer> bySource = new HashMap<>();
+        Map<SourceId, Integer> bySource = new HashMap<>();
         for (int source = 0; source < sources.size(); source++) {
             long component = components.get(root(parents, source));
-            bySource.put(sources.get(source).key(), (int) (component * count / components.size()));
+            bySource.put(sources.get(source).id(), (int) (component * count / components.size()));
         }
         return new JoinGroups(count, bySource);
     }
@@ -102,18 +76,13 @@ record JoinGroups(int count, Map<Object, Integer> bySource) {
         return source;
     }
 
-    /** Returns whether queriers join the split traces. */
-    boolean areSeveral() {
-        return count > 1;
-    }
-
     /** Returns the group of a source or of one of its row groups. */
-    int groupOf(SourceSlice source) {
-        return areSeveral() ? bySource.get(source.key()) : 0;
+    public int groupOf(SourceSlice source) {
+        return bySource.get(source.id());
     }
 
     /** Returns sources or their row groups by group, in their order. */
-    List<List<SourceSlice>> divide(List<SourceSlice> scopes) {
+    public List<List<SourceSlice>> divide(List<SourceSlice> scopes) {
         List<List<SourceSlice>> groups = new ArrayList<>();
         IntStream.range(0, count).forEach(_ -> groups.add(new ArrayList<>()));
         scopes.forEach(scope -> groups.get(groupOf(scope)).add(scope));

@@ -1,4 +1,4 @@
-package io.tempo.querier.frontend;
+package io.tempo.querier.plan;
 
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
@@ -36,12 +36,7 @@ import java.util.function.ToDoubleFunction;
  * scanned completely, and so are the blocks with the largest bursts of errors, or at the time that
  * {@code compare} selects.
  */
-final class ScanSample {
-    /** The most scans that are drawn, besides those for intervals that would have none. */
-    private static final int MAX_SCANS = 200;
-
-    /** The most scans of blocks with bursts of errors. */
-    private static final int MAX_BURST_SCANS = 100;
+public final class ScanSample implements Coverage {
 
     private static final long SECOND = 1_000_000_000;
 
@@ -76,8 +71,8 @@ final class ScanSample {
      * maxTraces} traces.
      */
     static Optional<ScanSample> of(
-            List<PlannedJob> scans, MetricsPlan plan, long maxTraces, DiagnosisQueries diagnosis)
-            throws InterruptedException {
+            List<PlannedJob> scans, MetricsPlan plan, long maxTraces, SourceStatistics statistics)
+            throws MissingStatistics {
         TimeAxis axis = plan.request().axis();
         ListMultimap<UUID, PlannedJob> byBlock = ArrayListMultimap.create();
         Map<UUID, SourceSlice> blocks = new LinkedHashMap<>();
@@ -95,15 +90,20 @@ final class ScanSample {
                             .mapToDouble(scan -> tracesOf(scan, block))
                             .sum();
                 };
-        SourceTimes times = diagnosis.times();
+
         Range<Long> seconds = Range.closed(axis.startNanos() / SECOND, axis.endNanos() / SECOND);
-        if (times.sizeIn(sources, seconds, scanned, maxTraces) <= maxTraces) {
+        if (statistics.sizeIn(sources, seconds, scanned, maxTraces) <= maxTraces) {
             return Optional.empty();
         }
-        Set<UUID> bursts = blocksToReadWhole(sources, byBlock, plan, maxTraces / 2, diagnosis);
-        ScanSample sample = new ScanSample(axis, scans, bursts, times);
+        Set<UUID> bursts = blocksToReadWhole(sources, byBlock, plan, maxTraces / 2, statistics);
+        ScanSample sample = new ScanSample(axis, scans, bursts, statistics.times());
         double traces = Arrays.stream(sample.allTraces).sum();
-        sample.draw((int) Math.clamp(sample.stored.size() * (maxTraces / traces), 1, MAX_SCANS));
+        sample.draw(
+                (int)
+                        Math.clamp(
+                                sample.stored.size() * (maxTraces / traces),
+                                1,
+                                ReadBudget.MAX_SCANS));
         return Optional.of(sample).filter(_ -> sample.drawn.size() < sample.stored.size());
     }
 
@@ -112,27 +112,27 @@ final class ScanSample {
     }
 
     /**
-     * Reads the errors and the times of the blocks. Returns the selected blocks and those with the
-     * worst bursts of errors, until they have so many traces.
+     * Returns the selected blocks and those with the worst bursts of errors, until they have so
+     * many traces.
      */
     private static Set<UUID> blocksToReadWhole(
             List<SourceSlice> sources,
             ListMultimap<UUID, PlannedJob> byBlock,
             MetricsPlan plan,
             long maxTraces,
-            DiagnosisQueries diagnosis)
-            throws InterruptedException {
+            SourceStatistics statistics)
+            throws MissingStatistics {
         List<BlockMeta> blocks = sources.stream().flatMap(one -> one.stored().stream()).toList();
         ErrorBursts bursts =
                 new ErrorBursts(
-                        diagnosis.errorsOf(sources),
+                        statistics.errorsOf(sources),
                         blocks.stream().mapToDouble(BlockMeta::totalObjects).toArray());
-        diagnosis.times().read(sources);
+        SourceTimes times = statistics.timesOf(sources);
         TimeAxis axis = plan.request().axis();
         Set<BlockMeta> first = new LinkedHashSet<>();
         Set<BlockMeta> inRange = Sets.newIdentityHashSet();
         for (SourceSlice source : sources) {
-            Range<Long> bulk = diagnosis.times().bulkOf(source);
+            Range<Long> bulk = times.bulkOf(source);
             long from = LongMath.saturatedMultiply(bulk.lowerEndpoint(), SECOND);
             long to = LongMath.saturatedMultiply(bulk.upperEndpoint() + 1, SECOND);
             if (plan.selectsTime(from, to)) {
@@ -148,7 +148,7 @@ final class ScanSample {
         int jobs = 0;
         for (BlockMeta block : first) {
             jobs += byBlock.get(block.blockId()).size();
-            if (traces >= maxTraces || jobs > MAX_BURST_SCANS) {
+            if (traces >= maxTraces || jobs > ReadBudget.MAX_BURST_SCANS) {
                 break;
             }
             traces += BlockSize.inTraces(block);
@@ -161,12 +161,12 @@ final class ScanSample {
         return switch (scan.job().scope()) {
             case Scope.StoredBlock block -> List.of(block.meta());
             case Scope.Places places -> places.blocks();
-            default -> List.of();
+            case Scope.Live _, Scope.LocalBlock _, Scope.Partitions _, Scope.Shares _ -> List.of();
         };
     }
 
     /** Returns whether the series of a scan are to be multiplied by the {@link #factors}. */
-    boolean isScaled(PlannedJob scan) {
+    public boolean isScaled(PlannedJob scan) {
         return scan.job().scope().isStored()
                 && blocksOf(scan).stream().map(BlockMeta::blockId).noneMatch(bursts::contains);
     }
@@ -263,16 +263,17 @@ final class ScanSample {
     }
 
     /** Returns the factor for each interval of the series from stored blocks. */
-    double[] factors() {
+    public double[] factors() {
         double[] factors = new double[allTraces.length];
         Arrays.setAll(
                 factors, i -> drawnTraces[i] == 0 ? 1 : Math.max(1, allTraces[i] / drawnTraces[i]));
         return factors;
     }
 
-    /** Returns the sentence that marks the result as an estimate. */
-    String warning() {
-        return "Values are estimated from %d of %d scans of blocks, without joining split traces. Rare series and short peaks may be missing: choose a shorter time to see all"
-                .formatted(drawn.size(), stored.size());
+    @Override
+    public Optional<String> warning() {
+        return Optional.of(
+                "Values are estimated from %d of %d scans of blocks, without joining split traces. Rare series and short peaks may be missing: choose a shorter time to see all"
+                        .formatted(drawn.size(), stored.size()));
     }
 }

@@ -1,13 +1,13 @@
-package io.tempo.querier.frontend;
+package io.tempo.querier.plan;
 
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 import io.tempo.querier.job.Affinity;
 import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
 
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -16,34 +16,32 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * The scans of a search that exceeds its hint {@code scan_traces}. A search for the newest traces
- * stops at some time, and its next page continues there. Other orders read a sample: for the
- * longest traces, the row groups that have the longest ones. Recent data is always scanned.
- *
- * @param floorNanos for the newest traces, only those that start at this unix time or later are
- *     complete; otherwise 0
- * @param warning what the response lacks if the search does not fill its list before the floor
+ * Chooses the scans of a search or a tag query that exceeds its limit. Their results are not
+ * scaled, unlike those of a {@link ScanSample}. Recent data is always scanned.
  */
-record SearchBudget(List<PlannedJob> scans, long floorNanos, String warning) {
+final class ScanLimits {
 
-    /** Leaves room for the jobs that join and read the traces which these scans find. */
-    private static final int MAX_SCANS = 200;
+    private ScanLimits() {}
+
+    record Choice(List<PlannedJob> scans, Coverage coverage) {}
 
     /**
-     * Chooses among scans that are ordered newest first; empty if they all fit the search's limit.
+     * Applies the hint {@code scan_traces} to scans that are ordered newest first. A search for the
+     * newest traces stops at some time. Other orders read a sample: for the longest traces, the row
+     * groups that have the longest ones.
      *
      * @param longestNanos gives the duration of the longest trace of a scan
      */
-    static Optional<SearchBudget> of(
+    static Choice ofSearch(
             List<PlannedJob> scans, SearchTask task, ToLongFunction<PlannedJob> longestNanos) {
         List<PlannedJob> stored = new ArrayList<>(scans);
         stored.removeIf(scan -> !scan.job().scope().isStored());
         long maxTraces = task.scanLimit().orElse(0L);
         if (maxTraces == 0 || fitting(stored, maxTraces) == stored.size()) {
-            return Optional.empty();
+            return new Choice(scans, Coverage.COMPLETE);
         }
         if (task.order() == TraceOrder.NEWEST) {
-            return Optional.of(newest(scans, stored, task, maxTraces));
+            return newest(scans, stored, task, maxTraces);
         }
         boolean isLongest = task.order() == TraceOrder.LONGEST;
         ToLongFunction<PlannedJob> priority =
@@ -67,20 +65,20 @@ record SearchBudget(List<PlannedJob> scans, long floorNanos, String warning) {
                                 count,
                                 stored.size(),
                                 isLongest ? ", those with the longest traces" : "");
-        return Optional.of(new SearchBudget(chosen, 0, warning));
+        return new Choice(chosen, new Coverage.Subset(Optional.of(warning)));
     }
 
     /** How many of the first scans fit; at least one if there are any. */
     private static int fitting(List<PlannedJob> stored, long maxTraces) {
         int count = 0;
         double traces = 0;
-        while (count < Math.min(stored.size(), MAX_SCANS) && traces < maxTraces) {
+        while (count < Math.min(stored.size(), ReadBudget.MAX_SCANS) && traces < maxTraces) {
             traces += ScanSample.tracesOf(stored.get(count++));
         }
         return count;
     }
 
-    private static SearchBudget newest(
+    private static Choice newest(
             List<PlannedJob> scans, List<PlannedJob> stored, SearchTask task, long maxTraces) {
         long until =
                 task.after()
@@ -102,8 +100,38 @@ record SearchBudget(List<PlannedJob> scans, long floorNanos, String warning) {
                 scan ->
                         scan.job().scope().isStored()
                                 && (isOnEarlierPage.test(scan) || scan.endNanos() < floor));
-        Instant time = Instant.ofEpochSecond(0, floor).truncatedTo(ChronoUnit.SECONDS);
-        return new SearchBudget(
-                chosen, floor, floor == 0 ? "" : "traces before " + time + " were not searched");
+        return new Choice(chosen, floor == 0 ? Coverage.COMPLETE : new Coverage.Newest(floor));
+    }
+
+    /** Chooses all scans if they fit, and otherwise the first and others at even distances. */
+    static Choice ofTags(List<PlannedJob> scans, long maxBytes) {
+        long total = scans.stream().mapToLong(ScanLimits::storedBytes).sum();
+        double share = (double) maxBytes / (double) total;
+        List<PlannedJob> chosen = new ArrayList<>();
+        double credit = 0;
+        for (PlannedJob scan : scans) {
+            long bytes = storedBytes(scan);
+            if (total <= maxBytes || bytes == 0 || credit >= 0) {
+                chosen.add(scan);
+                credit -= (double) bytes;
+            }
+            credit += share * (double) bytes;
+        }
+        if (chosen.size() == scans.size()) {
+            return new Choice(scans, Coverage.COMPLETE);
+        }
+        String warning =
+                "the tags are from a sample of the time range (%d of %d jobs): use a shorter range to get all"
+                        .formatted(chosen.size(), scans.size());
+        return new Choice(chosen, new Coverage.Subset(Optional.of(warning)));
+    }
+
+    private static long storedBytes(PlannedJob scan) {
+        return switch (scan.job().scope()) {
+            case Scope.StoredBlock(BlockMeta meta, int from, int to, _) ->
+                    meta.size() / Math.max(1, meta.totalRecords()) * (to - from);
+            case Scope.Places places -> places.blocks().stream().mapToLong(BlockMeta::size).sum();
+            case Scope.Live _, Scope.LocalBlock _, Scope.Partitions _, Scope.Shares _ -> 0;
+        };
     }
 }

@@ -1,4 +1,6 @@
-package io.tempo.querier.diagnosis;
+package io.tempo.querier.facts;
+
+import io.tempo.querier.diagnosis.WeightedTrace;
 
 import java.math.BigDecimal;
 import java.math.MathContext;
@@ -69,7 +71,7 @@ public final class ReportNumbers {
         return nanos / NANOS_PER_MILLI;
     }
 
-    static long unixMillis(long nanos) {
+    public static long unixMillis(long nanos) {
         return Long.divideUnsigned(nanos, 1_000_000);
     }
 

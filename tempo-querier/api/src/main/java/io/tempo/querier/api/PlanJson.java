@@ -1,0 +1,69 @@
+package io.tempo.querier.api;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import io.tempo.core.json.Json;
+import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.plan.BlockSample;
+import io.tempo.querier.plan.Coverage;
+import io.tempo.querier.plan.FactPlan;
+import io.tempo.querier.plan.JoinGroups;
+import io.tempo.querier.plan.JoinStrategy;
+import io.tempo.querier.plan.ReadPlan;
+import io.tempo.querier.plan.ScanSample;
+import io.tempo.querier.plan.TraceQlPlan;
+
+import java.time.Instant;
+import java.util.Locale;
+
+/** Writes a {@link ReadPlan} for {@code explain}. */
+final class PlanJson {
+
+    private PlanJson() {}
+
+    static ObjectNode of(ReadPlan plan) {
+        ObjectNode node = Json.MAPPER.createObjectNode();
+        switch (plan) {
+            case TraceQlPlan spans ->
+                    node.put("data", "spans")
+                            .put("scans", spans.scans().size())
+                            .put("candidateScans", spans.candidates());
+            case FactPlan facts -> write(facts, node);
+        }
+        node.put(
+                "coverage",
+                switch (plan.coverage()) {
+                    case Coverage.Complete _ -> "complete";
+                    case Coverage.Precomputed sums ->
+                            sums.fromDayFiles() ? "sums of day files" : "sums of blocks";
+                    case Coverage.FirstRows _ -> "share of each block";
+                    case Coverage.Newest _ -> "newest blocks";
+                    case Coverage.Subset _ -> "subset";
+                    case BlockSample _, ScanSample _ -> "weighted sample";
+                });
+        switch (plan.join()) {
+            case JoinStrategy.Simple join ->
+                    node.put("join", join.name().toLowerCase(Locale.ROOT).replace('_', ' '));
+            case JoinGroups groups ->
+                    node.put("join", "in queriers").put("joinGroups", groups.count());
+        }
+        plan.coverage().warning().ifPresent(warning -> node.put("warning", warning));
+        return node;
+    }
+
+    private static void write(FactPlan plan, ObjectNode node) {
+        ReadWindow window = plan.window();
+        node.put("data", window.onlyErrors() ? "facts of errors" : "facts");
+        node.put("start", Instant.ofEpochSecond(window.startSecond()).toString());
+        node.put("end", Instant.ofEpochSecond(window.endSecond()).toString());
+        node.put("marginSeconds", window.reachSeconds());
+        node.put("sources", plan.sources().size());
+        node.put("estimatedTraces", Math.round(plan.traces()));
+        node.put("share", window.share());
+        plan.sample()
+                .ifPresent(
+                        sample ->
+                                node.put("sampledSources", sample.counted().size())
+                                        .put("representedSources", sample.representedCount()));
+    }
+}

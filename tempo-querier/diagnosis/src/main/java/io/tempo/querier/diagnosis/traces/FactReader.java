@@ -1,0 +1,174 @@
+package io.tempo.querier.diagnosis.traces;
+
+import io.tempo.core.block.BlockIdentity;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.file.Cacheable;
+import io.tempo.core.split.SourceId;
+import io.tempo.querier.facts.FactQuery;
+import io.tempo.querier.facts.FactResult;
+import io.tempo.querier.facts.JoinQuery;
+import io.tempo.querier.facts.JoinResult;
+import io.tempo.querier.facts.OrphanSpans;
+import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.frontend.FactJobs;
+import io.tempo.querier.frontend.split.SharedJoins;
+import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.plan.FactPlan;
+import io.tempo.querier.plan.JoinGroups;
+import io.tempo.querier.plan.JoinStrategy;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+
+/**
+ * Executes a {@link FactPlan}: it runs queries on the plan's row groups, and lists and joins their
+ * split traces once. Requests with different filters can share it. Not thread-safe.
+ */
+public final class FactReader {
+
+    private final DiagnosisSession session;
+    private final FactPlan plan;
+    private OrphanListing listing;
+    private JoinedSplitTraces joined;
+
+    /** Equal for readers of the same traces from the same sources. */
+    record Key(ReadWindow window, JoinStrategy join, List<SourceId> sources) {}
+
+    /**
+     * The key of a listing that requests share.
+     *
+     * @param blocks recent data keeps its id when it is written as a block, and may have gained
+     *     spans
+     */
+    private record SharedKey(Key key, boolean isSmall, List<Optional<BlockIdentity>> blocks) {}
+
+    /** A join is valid only with the very listing from which it was made. */
+    private record JoinKey(OrphanListing listing, int unsureTraces) {}
+
+    FactReader(DiagnosisSession session, FactPlan plan) {
+        this.session = session;
+        this.plan = plan;
+    }
+
+    /** Returns what is read; {@link #listing} may find that fewer traces can be joined. */
+    public FactPlan plan() {
+        return plan;
+    }
+
+    Key key() {
+        return new Key(
+                plan.window(), plan.join(), plan.sources().stream().map(SourceSlice::id).toList());
+    }
+
+    /** Runs a query on all row groups in its time range, and passes on the result of each job. */
+    public void ask(
+            FactQuery query, boolean withNeighbours, BiConsumer<SourceSlice, FactResult> results)
+            throws InterruptedException {
+        ask(query, plan.rowGroups(query.extent(), withNeighbours), results);
+    }
+
+    /** Runs a query on some row groups. Each gets only the split traces of its group. */
+    void ask(
+            FactQuery query,
+            List<SourceSlice> rowGroups,
+            BiConsumer<SourceSlice, FactResult> results)
+            throws InterruptedException {
+        if (listing != null && plan.join() instanceof JoinGroups groups) {
+            List<FactQuery> byGroup =
+                    listing.byGroup().stream().map(group -> group.narrow(query)).toList();
+            session.facts().ask(source -> byGroup.get(groups.groupOf(source)), rowGroups, results);
+        } else {
+            session.facts().ask(query, rowGroups, results);
+        }
+    }
+
+    /** Returns whether queriers join the split traces, so that {@link #joined} has only a few. */
+    boolean isJoinedInQueriers() {
+        return plan.join() instanceof JoinGroups;
+    }
+
+    /**
+     * Runs a job for each of the {@link JoinGroups}, on the row groups in and near a window.
+     *
+     * @param queries gives the query of a group from its orphans; empty if it needs no job
+     * @param results takes each result with the row groups of its job
+     */
+    <R extends JoinResult> void join(
+            ReadWindow window,
+            Function<OrphanSpans, Optional<JoinQuery<R>>> queries,
+            BiConsumer<List<SourceSlice>, R> results)
+            throws InterruptedException {
+        if (!(plan.join() instanceof JoinGroups groups)) {
+            return;
+        }
+        List<List<SourceSlice>> rowGroups = groups.divide(plan.rowGroups(window, true));
+        List<FactJobs.Join<R>> joins = new ArrayList<>();
+        for (int group = 0; group < groups.count(); group++) {
+            List<SourceSlice> own = rowGroups.get(group);
+            Optional<JoinQuery<R>> query = queries.apply(listing().byGroup().get(group));
+            if (query.isPresent() && !own.isEmpty()) {
+                joins.add(
+                        new FactJobs.Join<>(
+                                query.get(), own, result -> results.accept(own, result)));
+            }
+        }
+        session.facts().join(joins);
+    }
+
+    /**
+     * Returns the orphans that mark the split traces. The first call runs jobs, unless it is
+     * shared.
+     */
+    OrphanListing listing() throws InterruptedException {
+        if (listing == null) {
+            List<Optional<BlockIdentity>> blocks =
+                    plan.sources().stream()
+                            .map(one -> one.source().block().map(BlockMeta::identity))
+                            .toList();
+            listing =
+                    shared(
+                            new SharedKey(key(), plan.isSmall(), blocks),
+                            OrphanListing.class,
+                            () -> OrphanListing.read(session, plan));
+            session.keepJoin(listing.memoryBytes());
+            if (listing.window().share() < plan.window().share()) {
+                session.planning().report(plan.withShare(listing.window().share()));
+            }
+        }
+        return listing;
+    }
+
+    /** Returns the split traces. The first call runs jobs, unless the join is shared. */
+    JoinedSplitTraces joined() throws InterruptedException {
+        if (joined == null) {
+            int unsure = plan.unsureTraces(session.budget());
+            joined =
+                    shared(
+                            new JoinKey(listing(), unsure),
+                            JoinedSplitTraces.class,
+                            () -> JoinedSplitTraces.read(session, this, unsure));
+            session.keepJoin(joined.memoryBytes());
+        }
+        return joined;
+    }
+
+    private <T extends Cacheable> T shared(Record key, Class<T> type, SharedJoins.Joining<T> making)
+            throws InterruptedException {
+        return sharesJoin() && plan.join() != JoinStrategy.Simple.NONE
+                ? session.queries()
+                        .joins()
+                        .get(key, type, making, () -> session.unreadable().isEmpty())
+                : making.join();
+    }
+
+    /**
+     * Returns whether other requests for the same range get the same listing and join. That is so
+     * if it has only blocks, which cannot change, or if the session allows it.
+     */
+    boolean sharesJoin() {
+        return session.sharesJoins() || plan.sources().stream().allMatch(SourceSlice::isBlock);
+    }
+}

@@ -1,0 +1,155 @@
+package io.tempo.querier.frontend;
+
+import com.google.common.collect.Sets;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.file.Cacheable;
+import io.tempo.querier.facts.FactQuery;
+import io.tempo.querier.facts.FactResult;
+import io.tempo.querier.facts.JoinQuery;
+import io.tempo.querier.facts.JoinResult;
+import io.tempo.querier.frontend.split.JoinPlanner;
+import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.FactTask;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JoinTask;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.job.SumsQuery;
+import io.tempo.querier.job.Task;
+import io.tempo.querier.sources.Sources;
+
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Runs the jobs of one query that read facts, or their sums. Calls block, and fail as those of
+ * {@link QueryFrontend} do. For the query's thread.
+ */
+public final class FactJobs {
+
+    private final QuerySession session;
+    private final long startNanos = System.nanoTime();
+    private List<SourceSlice> sources;
+
+    FactJobs(QuerySession session) {
+        this.session = session;
+    }
+
+    /** All sources of the tenants: blocks, spans in memory, and partitions of the span log. */
+    public List<SourceSlice> sources() throws InterruptedException {
+        if (sources == null) {
+            sources = new SessionSplitContext(session).listSources(0);
+        }
+        return sources;
+    }
+
+    /**
+     * Runs a query on facts, with one job for each of some sources.
+     *
+     * @param scopes sources, or row groups of them
+     * @param answers takes the answer of each job with its source, in the order of the sources
+     */
+    public void ask(
+            FactQuery query, List<SourceSlice> scopes, BiConsumer<SourceSlice, FactResult> answers)
+            throws InterruptedException {
+        ask(_ -> query, scopes, answers);
+    }
+
+    /** As the other {@code ask}, with a query that depends on the source. */
+    public void ask(
+            Function<SourceSlice, FactQuery> queries,
+            List<SourceSlice> scopes,
+            BiConsumer<SourceSlice, FactResult> answers)
+            throws InterruptedException {
+        if (scopes.isEmpty()) {
+            return;
+        }
+        IdentityHashMap<FactQuery, FactTask> tasks = new IdentityHashMap<>();
+        List<PlannedJob> jobs = new ArrayList<>();
+        for (SourceSlice one : scopes) {
+            FactTask task =
+                    tasks.computeIfAbsent(
+                            queries.apply(one), query -> new FactTask(query, startNanos));
+            String name =
+                    one.source() instanceof Scope.Partitions some
+                            ? some.name()
+                            : one.id().toString();
+            Job job = new Job.Facts(one.tenant(), task, one.source());
+            jobs.add(new PlannedJob(job, name, one.times().min(), one.times().max()));
+        }
+        Merger merger =
+                (done, result) -> {
+                    // A job on several partitions may have been split.
+                    answers.accept(
+                            done.slice(), ((Job.Facts) done.job()).task().answerOf(result).rows());
+                };
+        session.run(jobs.getFirst().job().task(), jobs, merger, _ -> {});
+    }
+
+    /**
+     * A job that joins the split traces of some sources or their row groups, at least one. They
+     * share no trace with other sources.
+     */
+    public record Join<R extends JoinResult>(
+            JoinQuery<R> query, List<SourceSlice> scopes, Consumer<R> result) {}
+
+    /**
+     * Runs joins, and passes on their results in their order. Queriers must support {@link
+     * JobFeature#RANGE_JOINS}.
+     */
+    // A job's result has the type of its query.
+    @SuppressWarnings("unchecked")
+    public <R extends JoinResult> void join(List<Join<R>> joins) throws InterruptedException {
+        IdentityHashMap<Task<?>, Join<R>> byTask = new IdentityHashMap<>();
+        List<PlannedJob> jobs = new ArrayList<>();
+        for (Join<R> join : joins) {
+            JoinTask task = new JoinTask(join.query, startNanos);
+            byTask.put(task, join);
+            jobs.add(
+                    JoinPlanner.jobOn(
+                            (tenant, scope) -> new Job.Join(tenant, task, scope),
+                            join.scopes,
+                            SourceSlice.timesOf(join.scopes)));
+        }
+        if (!jobs.isEmpty()) {
+            Merger merger =
+                    (done, result) ->
+                            byTask.get(done.job().task())
+                                    .result
+                                    .accept((R) ((Answer.Joined) result.answer()).result());
+            session.run(jobs.getFirst().job().task(), jobs, merger, _ -> {});
+        }
+    }
+
+    /**
+     * Reads the sums that day files have of some sources, and returns the sources that were in none
+     * of them.
+     *
+     * @param sums as for {@link DayFileSums#read}
+     */
+    public <T extends Cacheable> List<SourceSlice> readSums(
+            SumsQuery<T> query, List<SourceSlice> wanted, BiConsumer<T, List<BlockMeta>> sums)
+            throws InterruptedException {
+        Set<BlockMeta> summed = Sets.newIdentityHashSet();
+        for (Sources ofTenant : session.sources()) {
+            List<BlockMeta> blocks =
+                    wanted.stream()
+                            .filter(source -> source.tenant().equals(ofTenant.tenant()))
+                            .flatMap(source -> source.stored().stream())
+                            .toList();
+            if (!blocks.isEmpty()) {
+                summed.addAll(session.dayFileSums(ofTenant).read(query, blocks, sums));
+            }
+        }
+        return wanted.stream()
+                .filter(one -> one.stored().filter(summed::contains).isEmpty())
+                .toList();
+    }
+}

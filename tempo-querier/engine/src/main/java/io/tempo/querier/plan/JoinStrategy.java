@@ -1,0 +1,19 @@
+package io.tempo.querier.plan;
+
+/** How the fragments of split traces are joined. Immutable. */
+public sealed interface JoinStrategy permits JoinStrategy.Simple, JoinGroups {
+
+    /** The strategies that need no parameters. */
+    enum Simple implements JoinStrategy {
+        /** Each fragment counts by itself. */
+        NONE,
+        /** Fragments are scanned, and only the traces that a search returns are joined. */
+        AFTER_SCAN,
+        /** Split traces are found first. Scans leave them out, and further jobs join them. */
+        BEFORE_SCAN,
+        /** The same, only among the blocks in which Tempo 2 may have stored a span twice. */
+        DUPLICATES,
+        /** Jobs send the facts of fragments to the query-frontend, which joins them. */
+        IN_FRONTEND
+    }
+}

@@ -1,0 +1,275 @@
+package io.tempo.querier.plan;
+
+import static io.tempo.querier.plan.JoinStrategy.Simple.AFTER_SCAN;
+import static io.tempo.querier.plan.JoinStrategy.Simple.BEFORE_SCAN;
+import static io.tempo.querier.plan.JoinStrategy.Simple.DUPLICATES;
+import static io.tempo.querier.plan.JoinStrategy.Simple.IN_FRONTEND;
+import static io.tempo.querier.plan.JoinStrategy.Simple.NONE;
+import static io.tempo.querier.plan.SourceSizes.near;
+import static io.tempo.querier.plan.SourceSizes.secondsOf;
+import static io.tempo.querier.plan.SourceSizes.traces;
+
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
+
+import io.tempo.core.model.HashRange;
+import io.tempo.core.split.SourceId;
+import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.job.JobFeature;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.SourceSlice;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+
+/**
+ * Turns a request into a {@link ReadPlan}, for TraceQL and for the diagnosis. It runs no job: if a
+ * decision needs statistics that it lacks, it throws {@link MissingStatistics}. Immutable.
+ */
+public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
+
+    /** For the plans that need no statistics: those of searches and tags. */
+    public static final ReadPlanner DEFAULT =
+            new ReadPlanner(SourceStatistics.NONE, ReadBudget.DEFAULT);
+
+    /**
+     * Behind a queue's backlog every match ranks lower once it is joined, so later rounds join
+     * first.
+     */
+    private static final int ROUNDS_AFTER_SCAN = 2;
+
+    /**
+     * Plans a round of a search. A search has further rounds if traces rank lower or no longer
+     * match once they are joined.
+     *
+     * @param page the search, from the position at which its page begins
+     * @param scans what the indexes have left, newest first
+     * @param longestNanos gives the duration of the longest trace of a scan
+     * @param earlier the plans of the rounds before
+     */
+    public TraceQlPlan search(
+            SearchTask page,
+            List<PlannedJob> scans,
+            ToLongFunction<PlannedJob> longestNanos,
+            List<TraceQlPlan> earlier) {
+        ScanLimits.Choice choice = ScanLimits.ofSearch(scans, page, longestNanos);
+        // Small blocks may share jobs differently in each round. The tightest limit counts.
+        Coverage coverage =
+                earlier.isEmpty()
+                        ? choice.coverage()
+                        : tighter(earlier.getLast().coverage(), choice.coverage());
+        boolean ranksByFragments =
+                !page.needsWholeTraces()
+                        && switch (page.order()) {
+                            case RANDOM -> true;
+                            // The matching fragment of a trace on a later page may be newer than
+                            // that page.
+                            case NEWEST -> page.after().isEmpty();
+                            case LONGEST -> false;
+                        };
+        // Finding the split traces of a subset would read all blocks.
+        boolean joinsAfter =
+                coverage instanceof Coverage.Subset
+                        || (ranksByFragments && earlier.size() < ROUNDS_AFTER_SCAN);
+        return new TraceQlPlan(
+                choice.scans(), scans.size(), coverage, joinsAfter ? AFTER_SCAN : BEFORE_SCAN);
+    }
+
+    private static Coverage tighter(Coverage before, Coverage now) {
+        return now instanceof Coverage.Complete
+                        || (before instanceof Coverage.Newest(long old)
+                                && now instanceof Coverage.Newest(long floor)
+                                && floor < old)
+                ? before
+                : now;
+    }
+
+    /**
+     * Plans a metrics query.
+     *
+     * @param scans what rollups and indexes have left, newest first
+     * @param hasDuplicates whether Tempo 2 may have stored spans of the range twice
+     */
+    public TraceQlPlan metrics(SeriesTask task, List<PlannedJob> scans, boolean hasDuplicates)
+            throws MissingStatistics {
+        Optional<ScanSample> sample =
+                task.scanLimit().isPresent()
+                        ? ScanSample.of(scans, task.plan(), task.scanLimit().get(), statistics)
+                        : Optional.empty();
+        if (sample.isPresent()) {
+            return new TraceQlPlan(sample.get().scans(), scans.size(), sample.get(), NONE);
+        }
+        JoinStrategy join =
+                task.needsWholeTraces() ? BEFORE_SCAN : hasDuplicates ? DUPLICATES : NONE;
+        return new TraceQlPlan(scans, scans.size(), Coverage.COMPLETE, join);
+    }
+
+    /** Plans the scans for the tag names or values that indexes do not list. */
+    public TraceQlPlan tags(List<PlannedJob> scans) {
+        ScanLimits.Choice choice = ScanLimits.ofTags(scans, budget.tagBytes());
+        return new TraceQlPlan(choice.scans(), scans.size(), choice.coverage(), NONE);
+    }
+
+    /**
+     * Plans the reading of facts. Only if the range is too large to be read completely does the
+     * filter narrow down the blocks, so requests with different filters mostly get equal plans.
+     *
+     * @param all the sources of the tenants
+     */
+    public FactPlan facts(List<SourceSlice> all, FactRequest request) throws MissingStatistics {
+        ReadWindow time = request.time();
+        long margin = marginOf(all, time);
+        ReadWindow window = new ReadWindow(time.startSecond(), time.endSecond(), margin, 1, false);
+        List<SourceSlice> sources = near(all, time, margin);
+        long limit = budget.maxTraces() / (request.filter().isEmpty() ? 1 : 2);
+        SampleLimit sample = request.limit();
+        boolean isLong = sample.isForced() || isLong(sources, time, limit);
+        Predicate<SourceSlice> mayMatch = _ -> true;
+        if (request.filter().isPresent() && (isLong || tracesIn(sources, time, limit) > limit)) {
+            mayMatch = statistics.matchesOf(sources, request.filter().get());
+            sources = nearMatches(sources, mayMatch, margin);
+        }
+        // If the indexes leave few blocks of a long range, these are read completely.
+        long few = (long) ((double) limit * sample.blocks() / ReadBudget.SAMPLE.blocks());
+        if (sample.isForced() || (isLong && sizeIn(sources, time, few) > few)) {
+            List<SourceSlice> candidates =
+                    near(sources, time, 0).stream()
+                            .filter(SourceSlice::isBlock)
+                            .filter(block -> SourceSizes.tracesOf(block) > 0)
+                            .filter(mayMatch)
+                            .toList();
+            BlockSample blocks =
+                    new BlockSampler(window, sources, candidates, statistics).draw(sample, false);
+            int groups =
+                    blocks.counted().stream().mapToInt(SourceSizes::rowGroupsOf).max().orElse(1);
+            // Every block has this share of its traces in its first row group.
+            return FactPlan.of(window.withShare(groups <= 1 ? 1 : 0.9 / groups), blocks);
+        }
+        double traces = tracesIn(sources, time, limit);
+        if (traces > limit) {
+            window =
+                    window.withShare(
+                            (double) budget.maxTraces() / ReadBudget.SAMPLE_DIVISOR / traces);
+        }
+        // A filter that relates spans is decided with the fragments of all split traces.
+        return FactPlan.of(
+                window, sources, request.relatesSpans() ? IN_FRONTEND : joinOf(sources, window));
+    }
+
+    /** Returns the sources that may match, and those within {@code margin} seconds of them. */
+    private static List<SourceSlice> nearMatches(
+            List<SourceSlice> sources, Predicate<SourceSlice> mayMatch, long margin) {
+        RangeSet<Long> times = TreeRangeSet.create();
+        sources.stream().filter(mayMatch).forEach(source -> times.add(secondsOf(source, margin)));
+        return sources.stream().filter(source -> times.intersects(secondsOf(source, 0))).toList();
+    }
+
+    private JoinStrategy joinOf(List<SourceSlice> sources, ReadWindow window)
+            throws MissingStatistics {
+        double traces = window.share() * traces(sources, window, window.reachSeconds());
+        int wanted = (int) Math.min(sources.size(), traces / (double) budget.tracesPerJoin());
+        List<SourceSlice> blocks =
+                sources.stream().filter(one -> one.stored().isPresent()).toList();
+        // Live-stores are asked for their ranges only if that can help.
+        if (wanted < 2
+                || sources.stream().anyMatch(one -> one.source().isOfView())
+                || !statistics.features().contains(JobFeature.RANGE_JOINS)
+                || JoinGroups.of(blocks, block -> List.of(block.hashRange()), wanted)
+                        == IN_FRONTEND) {
+            return IN_FRONTEND;
+        }
+        Map<SourceId, List<HashRange>> ofRecent = statistics.rangesOfRecent();
+        return JoinGroups.of(
+                sources, one -> ofRecent.getOrDefault(one.id(), List.of(one.hashRange())), wanted);
+    }
+
+    /**
+     * Plans to read only the traces with errors of another plan's range, each only in the row
+     * groups in which it has errors. That is much cheaper, so it covers more.
+     */
+    public FactPlan errors(FactPlan all) {
+        ReadWindow time = all.window();
+        ReadWindow window =
+                new ReadWindow(time.startSecond(), time.endSecond(), time.reachSeconds(), 1, true);
+        if (!(all.coverage() instanceof BlockSample sample)) {
+            return FactPlan.of(window, all.sources(), IN_FRONTEND);
+        }
+        BlockSampler sampler = sample.sampler();
+        return !sample.limit().isForced()
+                        && sampler.sources().size() <= ReadBudget.MAX_BLOCKS_OF_ERRORS
+                ? FactPlan.of(window, sampler.sources(), IN_FRONTEND)
+                : FactPlan.of(window, sampler.draw(sample.limit().ofErrors(), true));
+    }
+
+    /** Plans to read a few row groups, spread evenly over a time, which show what is typical. */
+    public FactPlan sketch(List<SourceSlice> all, ReadWindow time) {
+        List<SourceSlice> some = new ArrayList<>();
+        long left = ReadBudget.SKETCH_TRACES;
+        for (SourceSlice group : FactPlan.of(time, all, NONE).spreadRowGroups(time)) {
+            if (left > 0) {
+                some.add(group);
+                left -= SourceSizes.tracesOf(group) / Math.max(1, SourceSizes.rowGroupsOf(group));
+            }
+        }
+        return new FactPlan(time, some, new Coverage.Subset(Optional.empty()), NONE);
+    }
+
+    /** Plans to add up what indexes have precomputed for all traces of a time. */
+    public FactPlan sums(List<SourceSlice> all, ReadWindow time, boolean fromDayFiles) {
+        return new FactPlan(time, near(all, time, 0), new Coverage.Precomputed(fromDayFiles), NONE);
+    }
+
+    /** Returns how many seconds beyond a time the spans of its traces are looked for. */
+    public static long marginOf(List<SourceSlice> all, ReadWindow time) {
+        List<SourceSlice> near = near(all, time, ReadBudget.MARGINS.getFirst());
+        double inside = traces(near, time, 0);
+        return ReadBudget.MARGINS.stream()
+                .filter(margin -> traces(near, time, margin) - inside <= ReadBudget.MARGIN_TRACES)
+                .findFirst()
+                .orElse(ReadBudget.MARGINS.getLast());
+    }
+
+    /**
+     * Returns whether a time has too many traces, in so many blocks that not each can get a job.
+     */
+    public boolean isLong(List<SourceSlice> all, ReadWindow time) throws MissingStatistics {
+        return isLong(all, time, budget.maxTraces());
+    }
+
+    private boolean isLong(List<SourceSlice> sources, ReadWindow time, long limit)
+            throws MissingStatistics {
+        return near(sources, time, 0).stream().filter(SourceSlice::isBlock).count()
+                        > ReadBudget.MAX_BLOCKS
+                && sizeIn(sources, time, limit) > limit;
+    }
+
+    /** Estimates the traces of a time, well enough to compare them with the budget. */
+    public double tracesIn(List<SourceSlice> all, ReadWindow time) throws MissingStatistics {
+        return tracesIn(all, time, budget.maxTraces());
+    }
+
+    private double tracesIn(List<SourceSlice> sources, ReadWindow time, long limit)
+            throws MissingStatistics {
+        return statistics.sizeIn(
+                sources,
+                Range.closed(time.startSecond(), time.endSecond()),
+                SourceSizes::tracesOf,
+                limit);
+    }
+
+    private double sizeIn(List<SourceSlice> sources, ReadWindow time, long limit)
+            throws MissingStatistics {
+        return statistics.sizeIn(
+                sources,
+                Range.closed(time.startSecond(), time.endSecond()),
+                SourceSizes::sizeOf,
+                limit);
+    }
+}

@@ -1,0 +1,100 @@
+package io.tempo.querier.plan;
+
+import com.google.common.collect.Range;
+
+import io.tempo.core.index.facts.ErrorsByBlock;
+import io.tempo.core.index.search.IndexPredicate;
+import io.tempo.core.model.HashRange;
+import io.tempo.core.split.SourceId;
+import io.tempo.querier.job.JobFeature;
+import io.tempo.querier.job.SourceSlice;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.ToDoubleFunction;
+
+/**
+ * What is known of the sources of one plan, beyond their metas. Immutable.
+ *
+ * @param features those that a connected querier supports
+ * @param matches tells the sources that may pass the request's filter
+ * @param errors by a list of blocks, their errors, with the blocks numbered as in that list
+ * @param recentRanges has no entry for a live-store that does not tell its hash ranges
+ */
+public record SourceStatistics(
+        Set<JobFeature> features,
+        SourceTimes times,
+        Optional<Predicate<SourceSlice>> matches,
+        Optional<Map.Entry<List<SourceSlice>, ErrorsByBlock>> errors,
+        Optional<Map<SourceId, List<HashRange>>> recentRanges) {
+
+    /** Nothing but the metas is known. */
+    public static final SourceStatistics NONE =
+            new SourceStatistics(
+                    JobFeature.ALL,
+                    SourceTimes.NONE,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty());
+
+    /**
+     * Returns times that include those of the blocks among some sources, if queriers can tell them.
+     */
+    SourceTimes timesOf(List<SourceSlice> sources) throws MissingStatistics {
+        List<SourceSlice> unknown = sources.stream().filter(times::isUnread).toList();
+        if (!unknown.isEmpty() && features.contains(JobFeature.BLOCK_TIMES)) {
+            throw new MissingStatistics(new MissingStatistics.Times(unknown));
+        }
+        return times;
+    }
+
+    ErrorsByBlock errorsOf(List<SourceSlice> blocks) throws MissingStatistics {
+        return errors.filter(known -> known.getKey().equals(blocks))
+                .orElseThrow(() -> new MissingStatistics(new MissingStatistics.Errors(blocks)))
+                .getValue();
+    }
+
+    Predicate<SourceSlice> matchesOf(List<SourceSlice> sources, IndexPredicate filter)
+            throws MissingStatistics {
+        return matches.orElseThrow(
+                () -> new MissingStatistics(new MissingStatistics.Matches(sources, filter)));
+    }
+
+    Map<SourceId, List<HashRange>> rangesOfRecent() throws MissingStatistics {
+        return recentRanges.orElseThrow(
+                () -> new MissingStatistics(new MissingStatistics.RecentRanges()));
+    }
+
+    /**
+     * Estimates the size of the part of some sources that lies in a range of Unix seconds. The
+     * times of the blocks that reach beyond the range are needed only if they decide whether it
+     * exceeds a limit.
+     */
+    double sizeIn(
+            List<SourceSlice> sources,
+            Range<Long> range,
+            ToDoubleFunction<SourceSlice> size,
+            long limit)
+            throws MissingStatistics {
+        List<SourceSlice> near =
+                sources.stream()
+                        .filter(one -> range.isConnected(SourceTimes.boundsOf(one)))
+                        .toList();
+        List<SourceSlice> partly =
+                near.stream().filter(one -> !range.encloses(SourceTimes.boundsOf(one))).toList();
+        double most = near.stream().mapToDouble(size).sum();
+        boolean areTimesDecisive =
+                most > limit && most - partly.stream().mapToDouble(size).sum() <= limit;
+        SourceTimes known = areTimesDecisive ? timesOf(partly) : times;
+        double sum = 0;
+        for (SourceSlice one : near) {
+            sum +=
+                    size.applyAsDouble(one)
+                            * known.of(one).shareIn(range.lowerEndpoint(), range.upperEndpoint());
+        }
+        return sum;
+    }
+}
