@@ -4,7 +4,6 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.tasks.RateLimitedLogger;
 
-import org.slf4j.LoggerFactory;
 
 import java.time.LocalDate;
 import java.util.ArrayList;
@@ -34,7 +33,7 @@ public record BlockJob(
     static final int MAX_OTHERS = 20_000;
 
     private static final RateLimitedLogger WARNINGS =
-            new RateLimitedLogger(LoggerFactory.getLogger(BlockJob.class));
+            new RateLimitedLogger(BlockJob.class);
 
     /** The work that a job does on its inputs. */
     public sealed interface Operation {}
