@@ -4,7 +4,6 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.tasks.RateLimitedLogger;
 
-
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -32,8 +31,7 @@ public record BlockJob(
      */
     static final int MAX_OTHERS = 20_000;
 
-    private static final RateLimitedLogger WARNINGS =
-            new RateLimitedLogger(BlockJob.class);
+    private static final RateLimitedLogger WARNINGS = new RateLimitedLogger(BlockJob.class);
 
     /** The work that a job does on its inputs. */
     public sealed interface Operation {}
@@ -93,7 +91,7 @@ public record BlockJob(
             WARNINGS.warn(
                     tenant,
                     "tenant {} has {} blocks; redaction and trace retention join a trace only with"
-                        + " its fragments in the {} that are nearest in time",
+                            + " its fragments in the {} that are nearest in time",
                     tenant,
                     all.size(),
                     MAX_OTHERS);

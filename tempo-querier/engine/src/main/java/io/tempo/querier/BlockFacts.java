@@ -28,11 +28,11 @@ import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 
 /**
- * The rows of a row group of a block: from its index, or else made from the block. They stay in the
- * cache of the block's columns, as do the traces that filters find.
+ * The facts of a row group of a block: from its index, or else made from the block. They stay in
+ * the cache of the block's columns, as do the traces that filters find.
  */
 final class BlockFacts implements FactSource {
-    /** A page of rows takes about so many times its stored bytes in memory. */
+    /** A page of facts takes about this many times its stored bytes in memory. */
     private static final int EXPANSION = 3;
 
     private final BlockReader block;
@@ -52,12 +52,12 @@ final class BlockFacts implements FactSource {
         this.firstRow = IntStream.range(0, rowGroup).mapToLong(block::rows).sum();
     }
 
-    /** The index, if it has rows. */
+    /** The index, if it has facts. */
     private Optional<IndexFile> indexed() {
         return index.read(job, 0, file -> Optional.of(file).filter(FactsPart::isIn));
     }
 
-    /** Something that follows from the row group; it is computed once for all jobs. */
+    /** Returns a value derived from the row group, which is computed once for all jobs. */
     private <T, E extends Exception> T cached(
             Object what, Class<T> type, SharedWork.Work<T, E> compute, ToLongFunction<T> bytes)
             throws E {

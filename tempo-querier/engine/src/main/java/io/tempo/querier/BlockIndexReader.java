@@ -89,22 +89,24 @@ final class BlockIndexReader {
      * Reads the index as {@link #read(Read)} does, and gives up the job's processor while it waits
      * for {@code bytes} bytes.
      */
-    <T> Optional<T> read(ReadThrottle gate, long bytes, Read<T> read) {
-        gate.beforeRead(bytes);
+    <T> Optional<T> read(ReadThrottle throttle, long bytes, Read<T> read) {
+        throttle.beforeRead(bytes);
         Optional<T> result = read(read);
-        gate.afterRead();
+        throttle.afterRead();
         return result;
     }
 
     /** The copy files of the block's row groups. */
-    List<TraceCopyFile> copyFiles(ReadThrottle gate) {
-        return read(gate, 0, index -> Optional.of(TraceCopiesPart.list(index))).orElse(List.of());
+    List<TraceCopyFile> copyFiles(ReadThrottle throttle) {
+        return read(throttle, 0, index -> Optional.of(TraceCopiesPart.list(index)))
+                .orElse(List.of());
     }
 
     /** The traces of some copy files, by ascending row group; none if one cannot be read. */
-    List<ParquetFile> fetch(List<TraceCopyFile> copyFiles, ReadThrottle gate) {
+    List<ParquetFile> fetch(List<TraceCopyFile> copyFiles, ReadThrottle throttle) {
         long bytes = copyFiles.stream().mapToLong(TraceCopyFile::bytes).sum();
-        return read(gate, bytes, index -> Optional.of(fetch(copyFiles, index))).orElse(List.of());
+        return read(throttle, bytes, index -> Optional.of(fetch(copyFiles, index)))
+                .orElse(List.of());
     }
 
     private static List<ParquetFile> fetch(List<TraceCopyFile> copyFiles, IndexFile index)
@@ -133,19 +135,19 @@ final class BlockIndexReader {
      * The rows of a row group in which a condition may hold in a window; empty if there are none.
      * For stored blocks an index job has asked this already.
      */
-    Optional<Stripes> matching(int rowGroup, IndexSearch.Window window, IndexPredicate condition) {
+    Optional<Stripes> matching(int rowGroup, IndexSearch.Window window, IndexPredicate predicate) {
         return read(index ->
-                        Optional.of(matching(new IndexSearch(index), rowGroup, window, condition)))
+                        Optional.of(matching(new IndexSearch(index), rowGroup, window, predicate)))
                 .orElse(Optional.of(Stripes.ALL));
     }
 
     private static Optional<Stripes> matching(
-            IndexSearch search, int rowGroup, IndexSearch.Window window, IndexPredicate condition)
+            IndexSearch search, int rowGroup, IndexSearch.Window window, IndexPredicate predicate)
             throws IOException {
         BitSet one = new BitSet();
         one.set(rowGroup);
-        return search.matching(one, window, condition).isEmpty()
+        return search.matching(one, window, predicate).isEmpty()
                 ? Optional.empty()
-                : Optional.of(search.stripes(one, condition).getOrDefault(rowGroup, Stripes.ALL));
+                : Optional.of(search.stripes(one, predicate).getOrDefault(rowGroup, Stripes.ALL));
     }
 }

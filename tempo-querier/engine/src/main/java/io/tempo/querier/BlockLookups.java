@@ -29,7 +29,7 @@ record BlockLookups(BlockStore store) {
     private static final long SHARD_BYTES = 100 << 10;
 
     /**
-     * What the blocks have.
+     * The result of looking up traces in blocks.
      *
      * @param sources in the order of the blocks
      * @param unknown blocks that could not be asked
@@ -42,7 +42,7 @@ record BlockLookups(BlockStore store) {
         }
     }
 
-    /** Neighbouring ids, which share pages. */
+    /** A batch of adjacent trace ids, which are likely to be on the same pages. */
     private record Probe(BlockMeta block, List<TraceId> ids) {}
 
     Found find(List<BlockMeta> blocks, List<TraceId> ids, JobResources job) {

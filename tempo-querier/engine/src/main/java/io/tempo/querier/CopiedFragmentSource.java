@@ -52,27 +52,27 @@ final class CopiedFragmentSource implements FragmentReader {
     }
 
     @Override
-    public Optional<List<TraceTable>> fragments(TraceIds ids, ReadThrottle gate)
+    public Optional<List<TraceTable>> fragments(TraceIds ids, ReadThrottle throttle)
             throws IOException {
         BlockReader block = store.open(meta);
         List<TraceTable> tables = new ArrayList<>();
         TraceIds.Builder found = new TraceIds.Builder();
-        for (ParquetFile copy : index.fetch(claimCopyFiles(ids, gate), gate)) {
-            block.table(copy, gate).only(ids).ifPresent(tables::add);
+        for (ParquetFile copy : index.fetch(claimCopyFiles(ids, throttle), throttle)) {
+            block.table(copy, throttle).only(ids).ifPresent(tables::add);
         }
         for (TraceTable table : tables) {
             IntStream.range(0, table.traceCount()).mapToObj(table::traceId).forEach(found::add);
         }
-        tables.addAll(block.tables(ids.filter(Predicate.not(found.build()::contains)), gate));
+        tables.addAll(block.tables(ids.filter(Predicate.not(found.build()::contains)), throttle));
         return Optional.of(tables);
     }
 
     /** The copy files for a batch, which replace those of the previous batch. */
-    private List<TraceCopyFile> claimCopyFiles(TraceIds ids, ReadThrottle gate) {
+    private List<TraceCopyFile> claimCopyFiles(TraceIds ids, ReadThrottle throttle) {
         spareBytes.release(heldBytes);
         heldBytes = 0;
         List<TraceCopyFile> claimed = new ArrayList<>();
-        for (TraceCopyFile copyFile : index.copyFiles(gate)) {
+        for (TraceCopyFile copyFile : index.copyFiles(throttle)) {
             if (copyFile.mayHaveAny(ids) && spareBytes.tryAcquire(copyFile.bytes())) {
                 heldBytes += copyFile.bytes();
                 claimed.add(copyFile);

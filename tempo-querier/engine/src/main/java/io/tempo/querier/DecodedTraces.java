@@ -21,7 +21,7 @@ import java.util.Optional;
  */
 final class DecodedTraces {
 
-    /** Enough for a client to take one page. */
+    /** Long enough for a client to download one page of a trace. */
     private static final Duration IDLE = Duration.ofSeconds(15);
 
     /** Bytes of all columns for one row. */
@@ -88,7 +88,7 @@ final class DecodedTraces {
         return Optional.ofNullable(starts.getIfPresent(new Key(block, trace)));
     }
 
-    /** Frees spans that a download has passed. */
+    /** Evicts the spans that a download has already sent. */
     void release(BlockMeta block, TraceId trace) {
         spans.invalidate(new Key(block, trace));
     }

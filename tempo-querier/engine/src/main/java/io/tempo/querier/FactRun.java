@@ -25,9 +25,9 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** One job that answers a query on rows. For one thread. */
+/** One job that answers a query on facts. For one thread. */
 final class FactRun {
-    /** Of the spans in memory that have no rows yet, those that start later are left alone. */
+    /** Facts are not built for spans in memory that start more than this long after the window. */
     private static final long LATER_SECONDS = 3;
 
     private static final long SECOND = 1_000_000_000;
@@ -85,15 +85,15 @@ final class FactRun {
     }
 
     void visit(RecentPart part, Function<LivePart, List<SegmentSlice>> pieces) {
-        ReadWindow extent = question.extent();
-        if (part.endNanos() / SECOND < extent.startSecond() - extent.reachSeconds()
-                || part.startNanos() / SECOND > extent.endSecond() + extent.reachSeconds()) {
+        ReadWindow window = question.window();
+        if (part.endNanos() / SECOND < window.startSecond() - window.reachSeconds()
+                || part.startNanos() / SECOND > window.endSecond() + window.reachSeconds()) {
             return;
         }
         switch (part.readable()) {
             case BlockPart block -> visit(block, 0, block.rowGroupCount());
             case LivePart live -> {
-                long latest = (extent.endSecond() + 1 + LATER_SECONDS) * SECOND;
+                long latest = (window.endSecond() + 1 + LATER_SECONDS) * SECOND;
                 pieces.apply(live).forEach(piece -> answer(new SliceFacts(piece, latest, context)));
             }
         }

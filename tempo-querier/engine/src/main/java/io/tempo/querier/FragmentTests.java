@@ -76,7 +76,7 @@ final class FragmentTests {
         }
     }
 
-    /** An answer with the results of the tests. */
+    /** Returns the answer together with the fragments that failed each filter. */
     Answer addTo(Answer answer) {
         return !split.isEmpty() && answer instanceof Answer.Traces found
                 ? new Answer.Traces(

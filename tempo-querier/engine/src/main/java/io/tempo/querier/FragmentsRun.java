@@ -213,7 +213,7 @@ final class FragmentsRun {
                 TracesData.getDefaultInstance(), Optional.of(TraceCombiner.BEGINNING), false);
     }
 
-    /** A message also says what could not be read. */
+    /** Wraps an answer together with the read errors of this job. */
     private long answerBytes() {
         return job.maxAnswerBytes() - job.maxAnswerBytes() / 8;
     }

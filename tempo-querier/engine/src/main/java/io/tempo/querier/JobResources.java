@@ -17,15 +17,15 @@ import java.util.concurrent.TimeUnit;
  */
 final class JobResources implements JobControl, ReadThrottle, AutoCloseable {
 
-    /** Memory is reserved in such steps. The first also covers the thread and a footer. */
+    /** The granularity of reservations. The first one also covers the thread and a footer. */
     private static final long STEP_BYTES = 256 << 10;
 
     /** The columns that are made of decoded pages take a little more than these. */
     private static final double COLUMN_FACTOR = 1.25;
 
     /**
-     * A job keeps its processor so long. The queries of a UI page would otherwise swap it at every
-     * page of a column.
+     * The time slice of a job. The queries of a UI page would otherwise swap it at every page of a
+     * column.
      */
     private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 

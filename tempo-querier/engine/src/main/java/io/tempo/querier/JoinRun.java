@@ -28,7 +28,7 @@ final class JoinRun {
     /**
      * Runs the job.
      *
-     * @param reader runs a job on the rows of one source, with the same resources
+     * @param reader runs a job on the facts of one source, with the same resources
      */
     static <R extends JoinResult> JobResult of(
             JoinQuery<R> query,

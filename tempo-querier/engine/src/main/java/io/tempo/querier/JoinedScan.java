@@ -24,7 +24,9 @@ import java.util.function.IntPredicate;
 
 /** Gives the batches of a job's split traces to its visitor. For one thread. */
 final class JoinedScan implements TraceBatches.Visitor {
-    /** A search begins with its limit of traces if these are at most one in so many of a batch. */
+    /**
+     * A search begins with its limit of traces if these are at most one in this many of a batch.
+     */
     private static final int FIRST_PART = 8;
 
     private final Task.OfTables<?> task;

@@ -210,7 +210,7 @@ public final class PartitionReader {
                 yield clock.millis() - lag.toMillis() < endMillis;
             }
             case FactTask rows ->
-                    clock.millis() - lag.toMillis() < 1000 * rows.question().extent().endSecond();
+                    clock.millis() - lag.toMillis() < 1000 * rows.question().window().endSecond();
             case Task.OfTraces<?> traces -> lag.compareTo(USUAL_LAG) > 0;
             // The scan of the same query reports the lag.
             case Task.OfParts<?> _, JoinTask _, IndexTask<?> _ -> false;

@@ -49,13 +49,13 @@ record RemoteFragmentSource(
     }
 
     @Override
-    public Optional<List<TraceTable>> fragments(TraceIds ids, ReadThrottle gate) {
+    public Optional<List<TraceTable>> fragments(TraceIds ids, ReadThrottle throttle) {
         List<TraceTable> tables = new ArrayList<>();
         for (Answer.Spans answer : ask(new Task.ReadRecent(ids))) {
             if (answer.next().isPresent()) {
                 return Optional.empty();
             }
-            gate.beforeDecode(answer.memoryBytes());
+            throttle.beforeDecode(answer.memoryBytes());
             tables.add(new SpanTable(TraceColumns.of(answer.spans())));
         }
         return Optional.of(tables);

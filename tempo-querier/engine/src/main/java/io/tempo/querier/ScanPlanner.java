@@ -48,10 +48,10 @@ import java.util.stream.IntStream;
  */
 final class ScanPlanner {
 
-    /** Traces are few if they are at most one in so many. */
+    /** Single traces are read instead of whole columns if at most one in this many is needed. */
     private static final int FEW = 24;
 
-    /** A filter is tried if it passes at most so many spans for each trace. */
+    /** A filter is tried if it passes at most this many spans for each trace. */
     private static final double MAX_PROBED_ROWS = 2;
 
     private final Task.OfTables<?> task;

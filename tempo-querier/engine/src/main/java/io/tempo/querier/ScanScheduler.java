@@ -43,7 +43,7 @@ public final class ScanScheduler {
 
     private record SharedAccount(QueryAccount account, int jobs) {}
 
-    /** A scheduler under which so many scans compute at a time. */
+    /** A scheduler under which this many scans compute at a time. */
     public ScanScheduler(MemoryPool pool, int processors) {
         this(pool, processors, pool.capacity() / 6);
     }

@@ -6,7 +6,7 @@ package io.tempo.querier;
  */
 final class ScanShare {
 
-    /** A scan of some milliseconds, which further processors would not shorten. */
+    /** A scan of this size takes milliseconds, so dividing it would gain nothing. */
     private static final long SMALL_BYTES = 8_000_000;
 
     /** About a row group of a block. Other queries wait for a job, so none is much larger. */

@@ -16,12 +16,14 @@ import java.util.concurrent.CountDownLatch;
 final class SharedWork {
     private static final long CHECK_MILLIS = 50;
 
-    /** A job that has waited so often goes on, since the other one may wait for its memory. */
+    /**
+     * After this many waits a job does the work itself, since the other may be waiting for memory.
+     */
     private static final int MAX_CHECKS = 100;
 
     private static final Map<Object, CountDownLatch> RUNNING = new ConcurrentHashMap<>();
 
-    /** Work that looks into its cache first. */
+    /** A computation that checks its cache first. */
     @FunctionalInterface
     interface Work<T, E extends Exception> {
         T run() throws E;
@@ -32,17 +34,17 @@ final class SharedWork {
     /**
      * Does some work once no other job does that with the same key; it waits without a processor.
      */
-    static <T, E extends Exception> T inTurn(Object key, ReadThrottle gate, Work<T, E> work)
+    static <T, E extends Exception> T inTurn(Object key, ReadThrottle throttle, Work<T, E> work)
             throws E {
         CountDownLatch own = new CountDownLatch(1);
         try {
             CountDownLatch other = RUNNING.putIfAbsent(key, own);
             for (int checks = 0; other != null && checks < MAX_CHECKS; checks++) {
-                gate.beforeRead(0);
+                throttle.beforeRead(0);
                 var _ =
                         Uninterruptibles.awaitUninterruptibly(
                                 other, Duration.ofMillis(CHECK_MILLIS));
-                gate.afterRead();
+                throttle.afterRead();
                 other = RUNNING.putIfAbsent(key, own);
             }
             return work.run();

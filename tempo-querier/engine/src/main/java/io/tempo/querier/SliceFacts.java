@@ -21,9 +21,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Builds and caches the diagnosis rows for about ten seconds of in-memory spans. */
+/** Builds and caches the facts for about ten seconds of in-memory spans. */
 final class SliceFacts implements FactSource {
-    /** Heap bytes per span that are needed to build the rows, in addition to the spans. */
+    /** Heap bytes per span that are needed to build the facts, in addition to the spans. */
     private static final long SPAN_BYTES = 150;
 
     private final SegmentSlice whole;

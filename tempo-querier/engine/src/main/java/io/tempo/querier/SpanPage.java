@@ -87,7 +87,7 @@ record SpanPage(int[] spans, Optional<Span> next) {
         return order != 0 ? order : Long.compareUnsigned(columns.spanId[span], id);
     }
 
-    /** Not after any span with this start and id, whatever its kind and the length of its id. */
+    /** Returns a lower bound for the positions of all spans with this start time and id. */
     private static Span position(SpanColumns columns, int span) {
         long id = columns.spanId[span];
         int length = Long.BYTES - Long.numberOfTrailingZeros(id) / Byte.SIZE;

@@ -198,7 +198,7 @@ final class ScanSchedulerTest {
     }
 
     @Test
-    void whatJobsOfEveryKindCollectIsCounted() {
+    void resultsOfEveryJobKindCountTowardsMemory() {
         SeriesTask series = FrontendKit.series("{ } | count_over_time() by (trace:id)");
         TestSpans spans = new TestSpans();
         for (int trace = 1; trace <= 10_000; trace++) {

@@ -128,7 +128,7 @@ final class TraceStreamTest {
     }
 
     @Test
-    void comesWholeInBothVersionsAndFormats() throws Exception {
+    void largeTraceIsCompleteInBothApiVersionsAndFormats() throws Exception {
         TraceByIDResponse v2 = TraceByIDResponse.parseFrom(get(V2, PROTOBUF));
         TraceByIDResponse.Builder v2Json = TraceByIDResponse.newBuilder();
         JsonFormat.parser().merge(json(V2), v2Json);
@@ -170,7 +170,7 @@ final class TraceStreamTest {
     }
 
     @Test
-    void aFailureHalfwayIsNotTakenForTheEnd() throws Exception {
+    void failureDuringStreamingAbortsTheResponse() throws Exception {
         laterPagesFail = true;
 
         TraceByIDResponse v2 = TraceByIDResponse.parseFrom(get(V2, PROTOBUF));
@@ -181,7 +181,7 @@ final class TraceStreamTest {
     }
 
     @Test
-    void aRequestThatNeedsTheTraceInMemorySaysWhereAllOfItIs() throws Exception {
+    void traceTooLargeForMemoryNamesTheStreamingRoute() throws Exception {
         String withRelatives = V2 + "?keep_hierarchy=true&q=%7Bname%3D%22large%22%7D";
 
         TraceByIDResponse v2 = TraceByIDResponse.parseFrom(get(withRelatives, PROTOBUF));

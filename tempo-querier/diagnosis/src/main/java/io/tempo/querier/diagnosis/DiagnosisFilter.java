@@ -34,7 +34,7 @@ public record DiagnosisFilter(String query, long startSeconds, long endSeconds) 
     private static final String ALL = "{ }";
 
     /**
-     * Returns the selection for a query as a user wrote it. A blank query selects all traces. Query
+     * Returns the filter for a query as a user wrote it. A blank query selects all traces. Query
      * hints are dropped.
      *
      * @throws TraceQlException if the text is not a valid search
@@ -66,12 +66,12 @@ public record DiagnosisFilter(String query, long startSeconds, long endSeconds) 
 
     /**
      * Returns a query that finds the spans that pass {@code filter} anywhere in the selected
-     * traces, and then applies more pipeline stages to them. If this selection's query has stages
-     * of its own, TraceQL's grammar cannot express that exactly. The result then also has the spans
-     * that this selection's query matches.
+     * traces, and then applies more pipeline stages to them. If this filter's query has stages of
+     * its own, TraceQL's grammar cannot express that exactly. The result then also has the spans
+     * that this filter's query matches.
      *
      * @param stages "", or stages that each begin with {@code |}
-     * @throws TraceQlException if this selection's query cannot be combined with another
+     * @throws TraceQlException if this filter's query cannot be combined with another
      */
     public DiagnosisFilter spans(String filter, String stages) {
         if (isEverything()) {
@@ -91,7 +91,7 @@ public record DiagnosisFilter(String query, long startSeconds, long endSeconds) 
     }
 
     /**
-     * Returns a query that applies a filter and more stages only to the spans that this selection's
+     * Returns a query that applies a filter and more stages only to the spans that this filter's
      * query keeps. If no stage can follow that query, it falls back to {@link #spans(String,
      * String)}.
      */
@@ -113,27 +113,27 @@ public record DiagnosisFilter(String query, long startSeconds, long endSeconds) 
      * Selects all traces in a time range, widened by {@link ReadWindow#reachSeconds} at both ends
      * so that it includes the earlier and later spans of its traces.
      */
-    public static DiagnosisFilter around(ReadWindow extent) {
+    public static DiagnosisFilter around(ReadWindow window) {
         return new DiagnosisFilter(
                 ALL,
-                Math.max(0, extent.startSecond() - extent.reachSeconds()),
-                Math.min(CountSpec.MAX_SECOND, extent.endSecond() + extent.reachSeconds()));
+                Math.max(0, window.startSecond() - window.reachSeconds()),
+                Math.min(CountSpec.MAX_SECOND, window.endSecond() + window.reachSeconds()));
     }
 
     /**
-     * Returns this selection with the query hint that adds each trace's outcome and errors to the
+     * Returns this filter with the query hint that adds each trace's outcome and errors to the
      * search result. Nothing can be appended to the resulting query.
      */
     public DiagnosisFilter with(DetailsHint details) {
         return withQuery(query + " with (" + details.text() + ")");
     }
 
-    /** Returns a selection with another query and the same time range. */
+    /** Returns a filter with another query and the same time range. */
     public DiagnosisFilter withQuery(String other) {
         return new DiagnosisFilter(other, startSeconds, endSeconds);
     }
 
-    /** Returns a selection with the same query and another time range, in Unix seconds. */
+    /** Returns a filter with the same query and another time range, in Unix seconds. */
     public DiagnosisFilter during(long start, long end) {
         return new DiagnosisFilter(query, start, end);
     }
@@ -153,7 +153,7 @@ public record DiagnosisFilter(String query, long startSeconds, long endSeconds) 
         return TimeAxis.instant(nanos().min(), nanos().max() + 1);
     }
 
-    /** Returns the selection of all traces in the same time range. */
+    /** Returns the filter of all traces in the same time range. */
     public DiagnosisFilter everything() {
         return new DiagnosisFilter(ALL, startSeconds, endSeconds);
     }
@@ -219,9 +219,7 @@ public record DiagnosisFilter(String query, long startSeconds, long endSeconds) 
         return new CountSpec(startSeconds, endSeconds, stepSeconds, Set.of(kinds));
     }
 
-    /**
-     * Returns a selection with the same query for the {@code seconds} just before this time range.
-     */
+    /** Returns a filter with the same query for the {@code seconds} just before this time range. */
     public DiagnosisFilter before(long seconds) {
         return during(Math.max(0, startSeconds - seconds), Math.max(0, startSeconds - 1));
     }

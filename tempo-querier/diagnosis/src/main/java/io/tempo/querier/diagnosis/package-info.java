@@ -7,9 +7,7 @@
  * <p>This package has the values that all subpackages share. From the bottom up, these are:
  *
  * <ul>
- *   <li>{@code count}: the queries that jobs run on the rows of an index (its per-trace, per-error
- *       and per-span summaries), and their results.
- *   <li>{@code population}: the traces that one report covers, and samples of them.
+ *   <li>{@code traces}: the traces that one report covers, and samples of them.
  *   <li>{@code statistics}: the tests that tell a change from chance.
  *   <li>{@code requests}: the counts of requests by time and duration.
  *   <li>{@code errors}: the groups of errors, and who is affected by each.

@@ -66,7 +66,7 @@ class LargeRangeTest {
     }
 
     @Test
-    void theFiguresOfAFilterAreMarkedAndNear() throws Exception {
+    void filteredCountsAreMarkedAsEstimatesAndClose() throws Exception {
         RequestReport requests = sampled().ask(traces -> Requests.count(traces, GOLD, 10));
 
         assertThat(requests.estimated()).contains("requests", "failedRequests");

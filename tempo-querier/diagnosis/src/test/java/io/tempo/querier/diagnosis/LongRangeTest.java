@@ -58,28 +58,28 @@ class LongRangeTest {
         kit = new LongRangeKit(112, 5_600);
     }
 
-    private static Question<RequestReport> requests(DiagnosisFilter selection) {
-        return session -> Requests.count(session, selection, STEP);
+    private static Question<RequestReport> requests(DiagnosisFilter filter) {
+        return session -> Requests.count(session, filter, STEP);
     }
 
-    private static Question<ErrorReport> errors(DiagnosisFilter selection) {
-        return session -> ErrorGroups.report(session, selection, STEP);
+    private static Question<ErrorReport> errors(DiagnosisFilter filter) {
+        return session -> ErrorGroups.report(session, filter, STEP);
     }
 
-    private static Question<IncidentReport> incidents(DiagnosisFilter selection) {
-        return session -> Incidents.find(session, selection, EnumSet.allOf(Incidents.Detail.class));
+    private static Question<IncidentReport> incidents(DiagnosisFilter filter) {
+        return session -> Incidents.find(session, filter, EnumSet.allOf(Incidents.Detail.class));
     }
 
-    private static Question<ChangeReport> changes(DiagnosisFilter selection) {
-        DiagnosisFilter current = selection.during(START + 7 * 86_400, selection.endSeconds());
+    private static Question<ChangeReport> changes(DiagnosisFilter filter) {
+        DiagnosisFilter current = filter.during(START + 7 * 86_400, filter.endSeconds());
         return session ->
                 Changes.between(session, current, current.before(current.seconds()))
                         .report(true, true);
     }
 
-    private static Question<ServiceMap> map(DiagnosisFilter selection) {
+    private static Question<ServiceMap> map(DiagnosisFilter filter) {
         return session -> {
-            MapBuilder map = new MapBuilder(session, selection);
+            MapBuilder map = new MapBuilder(session, filter);
             map.addCalls(session.now());
             map.addLinks();
             return map.build();
@@ -96,17 +96,17 @@ class LongRangeTest {
     private static Map<String, Question<?>> pages() throws InterruptedException {
         String outage = group(kit.estimate(errors(ALL)), "connection refused").id();
         Map<String, Question<?>> pages = new LinkedHashMap<>();
-        for (DiagnosisFilter selection : List.of(ALL, GOLD)) {
-            String query = selection.query();
-            pages.put("requests " + query, requests(selection));
-            pages.put("errors " + query, errors(selection));
+        for (DiagnosisFilter filter : List.of(ALL, GOLD)) {
+            String query = filter.query();
+            pages.put("requests " + query, requests(filter));
+            pages.put("errors " + query, errors(filter));
             pages.put(
                     "impact " + query,
-                    session -> ErrorGroups.impact(session, selection, STEP, outage).orElseThrow());
-            pages.put("changes " + query, changes(selection));
-            pages.put("map " + query, map(selection));
-            pages.put("incidents " + query, incidents(selection));
-            pages.put("sampling " + query, session -> SamplingReport.of(session, selection));
+                    session -> ErrorGroups.impact(session, filter, STEP, outage).orElseThrow());
+            pages.put("changes " + query, changes(filter));
+            pages.put("map " + query, map(filter));
+            pages.put("incidents " + query, incidents(filter));
+            pages.put("sampling " + query, session -> SamplingReport.of(session, filter));
         }
         return pages;
     }
@@ -138,10 +138,10 @@ class LongRangeTest {
 
     @Test
     void requestsAreMarkedAndShowTheOutage() throws Exception {
-        for (DiagnosisFilter selection : List.of(ALL, GOLD)) {
-            RequestReport exact = kit.count(requests(selection));
-            RequestReport estimate = kit.estimate(requests(selection));
-            int tolerance = selection.isEverything() ? 0 : 20;
+        for (DiagnosisFilter filter : List.of(ALL, GOLD)) {
+            RequestReport exact = kit.count(requests(filter));
+            RequestReport estimate = kit.estimate(requests(filter));
+            int tolerance = filter.isEverything() ? 0 : 20;
 
             assertThat(exact.estimated()).isEmpty();
             assertThat(estimate.estimated()).contains("requests", "failedRequests", "cells");
@@ -252,9 +252,9 @@ class LongRangeTest {
 
     @Test
     void theOutageAndTheSlowdownAreIncidents() throws Exception {
-        for (DiagnosisFilter selection : List.of(ALL, GOLD)) {
-            IncidentReport report = kit.estimate(incidents(selection));
-            long requests = OUTAGE_REQUESTS / (selection.isEverything() ? 1 : 2);
+        for (DiagnosisFilter filter : List.of(ALL, GOLD)) {
+            IncidentReport report = kit.estimate(incidents(filter));
+            long requests = OUTAGE_REQUESTS / (filter.isEverything() ? 1 : 2);
 
             assertThat(report.incidents())
                     .extracting(IncidentReport.Incident::kind)
@@ -282,18 +282,18 @@ class LongRangeTest {
     }
 
     @Test
-    void changesAndTheMapAreMarkedAndNear() throws Exception {
-        for (DiagnosisFilter selection : List.of(ALL, GOLD)) {
-            ChangeReport.Side exact = kit.count(changes(selection)).current();
-            ChangeReport changes = kit.estimate(changes(selection));
+    void changesAndMapAreMarkedAsEstimatesAndClose() throws Exception {
+        for (DiagnosisFilter filter : List.of(ALL, GOLD)) {
+            ChangeReport.Side exact = kit.count(changes(filter)).current();
+            ChangeReport changes = kit.estimate(changes(filter));
             assertThat(changes.warnings()).anyMatch(text -> text.contains("too many traces"));
             assertThat(changes.current().sample().sampled()).isTrue();
             assertThat(changes.current().storedTraces())
                     .isCloseTo(exact.storedTraces(), withinPercentage(25));
             assertThat(changes.findings().getFirst().text()).matches("stock check: .* failed");
 
-            ServiceMap.Edge counted = kit.count(map(selection)).edges().getFirst();
-            assertThat(kit.estimate(map(selection)).edges())
+            ServiceMap.Edge counted = kit.count(map(filter)).edges().getFirst();
+            assertThat(kit.estimate(map(filter)).edges())
                     .singleElement()
                     .satisfies(
                             edge -> {

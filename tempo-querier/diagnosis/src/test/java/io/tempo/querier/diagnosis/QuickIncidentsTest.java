@@ -71,9 +71,9 @@ class QuickIncidentsTest {
         return server("web", 1, client("web", 1, stock).failing(passedOn)).failing(passedOn);
     }
 
-    private static IncidentReport quick(DiagnosisSession session, DiagnosisFilter selection)
+    private static IncidentReport quick(DiagnosisSession session, DiagnosisFilter filter)
             throws InterruptedException {
-        return Incidents.findQuickly(session, selection, CHANGES);
+        return Incidents.findQuickly(session, filter, CHANGES);
     }
 
     private long joins() {
@@ -204,10 +204,10 @@ class QuickIncidentsTest {
         assertThat(baselineSeconds(source.within(ReadBudget.DEFAULT), PAGE)).isEqualTo(1200);
     }
 
-    private static long baselineSeconds(SpanSource source, DiagnosisFilter selection)
+    private static long baselineSeconds(SpanSource source, DiagnosisFilter filter)
             throws Exception {
         IncidentReport.Comparison times =
-                source.ask(NOW, session -> Incidents.find(session, selection, Set.of()))
+                source.ask(NOW, session -> Incidents.find(session, filter, Set.of()))
                         .incidents()
                         .getFirst()
                         .compared();

@@ -73,7 +73,7 @@ class RareFailuresTest {
     }
 
     @Test
-    void soDoesADatabaseWhoseCallerHasOtherFailures() throws Exception {
+    void rareDatabaseFailuresShowAmongTheCallersOtherFailures() throws Exception {
         ServiceMap map =
                 SOURCE.map(DiagnosisFilter.of("{ span.plan = `paid` }", NOW - 1, NOW + 99));
 

@@ -251,10 +251,10 @@ public final class SpanSource {
         }
     }
 
-    ServiceMap map(DiagnosisFilter selection) throws IOException, InterruptedException {
+    ServiceMap map(DiagnosisFilter filter) throws IOException, InterruptedException {
         return ask(
                 traces -> {
-                    MapBuilder map = new MapBuilder(traces, selection);
+                    MapBuilder map = new MapBuilder(traces, filter);
                     map.addCalls(traces.now());
                     map.addLinks();
                     return map.build();

@@ -366,11 +366,11 @@ class StoredCountsProperties {
                         "resource.service.name = `mailer`",
                         "span.coupon = `winter`",
                         "span.coupon = `summer`")) {
-            DiagnosisFilter selection =
+            DiagnosisFilter filter =
                     DiagnosisFilter.of(
                             "{ " + query + " }", RANGE.startSeconds(), RANGE.endSeconds());
 
-            assertThat(source.map(selection).edges())
+            assertThat(source.map(filter).edges())
                     .as(query)
                     .extracting(edge -> edge.from() + " " + edge.to())
                     .isEqualTo(

@@ -61,14 +61,14 @@ class StraySpansTest {
 
     @ParameterizedTest
     @EnumSource
-    void theRequestsOfEachDayAreNear(Strays strays) throws Exception {
+    void dailyRequestEstimatesAreClose(Strays strays) throws Exception {
         LongRangeKit kit = new LongRangeKit(BLOCKS, 14 * DAILY_TRACES, 1 << 20, strays::secondsIn);
-        for (DiagnosisFilter selection : List.of(ALL, MIDDLE)) {
-            RequestReport report = kit.estimate(session -> Requests.count(session, selection, DAY));
+        for (DiagnosisFilter filter : List.of(ALL, MIDDLE)) {
+            RequestReport report = kit.estimate(session -> Requests.count(session, filter, DAY));
 
             assertThat(report.estimated()).contains("requests");
-            assertNear(selection, day -> requestsOn(report, day));
-            kit.estimate(session -> session.isLong(selection));
+            assertNear(filter, day -> requestsOn(report, day));
+            kit.estimate(session -> session.isLong(filter));
             assertThat(kit.jobs).as("jobs for the times of blocks").hasValue(0);
         }
     }
@@ -78,24 +78,21 @@ class StraySpansTest {
     void eachDayOfASampledChartIsNear(Strays strays) throws Exception {
         // Blocks with one row group would share their scans.
         LongRangeKit kit = new LongRangeKit(BLOCKS, 14 * DAILY_TRACES, 4_000, strays::secondsIn);
-        for (DiagnosisFilter selection : List.of(ALL, MIDDLE)) {
-            TimeAxis days =
-                    selection
-                            .during(selection.startSeconds(), selection.endSeconds() + 1)
-                            .axis(DAY);
+        for (DiagnosisFilter filter : List.of(ALL, MIDDLE)) {
+            TimeAxis days = filter.during(filter.startSeconds(), filter.endSeconds() + 1).axis(DAY);
             String query = QUERY + " | count_over_time() with (scan_traces=400)";
             MetricsAnswer chart = kit.count(session -> session.metrics(query, days));
 
             assertThat(chart.warnings()).singleElement().asString().contains("estimated from");
-            assertNear(selection, day -> chart.series().getFirst().values()[day]);
+            assertNear(filter, day -> chart.series().getFirst().values()[day]);
         }
     }
 
-    private static void assertNear(DiagnosisFilter selection, IntToDoubleFunction byDay) {
-        for (long start = selection.startSeconds(); start < selection.endSeconds(); start += DAY) {
+    private static void assertNear(DiagnosisFilter filter, IntToDoubleFunction byDay) {
+        for (long start = filter.startSeconds(); start < filter.endSeconds(); start += DAY) {
             Range<Long> day = Range.closedOpen(start, start + DAY);
             boolean isBusy = day.contains(OUTAGE) || day.contains(SLOWDOWN);
-            assertThat(byDay.applyAsDouble((int) ((start - selection.startSeconds()) / DAY)))
+            assertThat(byDay.applyAsDouble((int) ((start - filter.startSeconds()) / DAY)))
                     .as("day " + (start - START) / DAY)
                     .isCloseTo(DAILY_TRACES + (isBusy ? OUTAGE_REQUESTS : 0), withinPercentage(20));
         }

@@ -225,12 +225,12 @@ public final class CallCounts {
     }
 
     /**
-     * Returns a counter for spans of {@code rows}. Each span is counted {@code weight} times, to
+     * Returns a counter for spans of {@code facts}. Each span is counted {@code weight} times, to
      * make up for traces that are not read.
      */
-    Counter counter(TraceFacts rows, double weight) {
+    Counter counter(TraceFacts facts, double weight) {
         foldIfFull();
-        return new Counter(rows, weight);
+        return new Counter(facts, weight);
     }
 
     /**
@@ -239,16 +239,16 @@ public final class CallCounts {
      * looked up only once.
      */
     final class Counter {
-        private final TraceFacts rows;
+        private final TraceFacts facts;
         private final double weight;
         private final boolean[] isKnown;
         private final Histogram[] calls;
         private final Histogram[] requests;
 
-        private Counter(TraceFacts rows, double weight) {
-            this.rows = rows;
+        private Counter(TraceFacts facts, double weight) {
+            this.facts = facts;
             this.weight = weight;
-            isKnown = new boolean[rows.spanTypeCount()];
+            isKnown = new boolean[facts.spanTypeCount()];
             calls = new Histogram[isKnown.length];
             requests = new Histogram[isKnown.length];
         }
@@ -269,7 +269,7 @@ public final class CallCounts {
 
         private void learn(int number) {
             isKnown[number] = true;
-            SpanDimensions type = rows.spanType(number);
+            SpanDimensions type = facts.spanType(number);
             double each = weight * type.adjustedCount();
             if (type.call() != null) {
                 calls[number] = histogramOf(new Group(type.service(), type.call(), each));
@@ -290,7 +290,7 @@ public final class CallCounts {
      * @param weights by the key of a source, how many stored spans each of its joined spans stands
      *     for; 0 if its spans were not counted
      */
-    public void addLinks(FragmentJoin join, CountSpec plan, ToDoubleFunction<SourceId> weights) {
+    public void addLinks(FragmentJoin join, CountSpec spec, ToDoubleFunction<SourceId> weights) {
         Map<String, CallTarget> targets = new HashMap<>();
         for (int trace = 0; trace < join.size(); trace++) {
             if (trace % TRACES_PER_CHECK == 0) {
@@ -307,7 +307,7 @@ public final class CallCounts {
             Set<BoundarySpan> answered = new HashSet<>();
             List<OrphanParents.Orphan> misplaced = SharedIdCalls.misplacedServers(boundarySpans);
             for (OrphanParents.Orphan server : misplaced) {
-                if (server.span().type().call() != null && plan.covers(server.span().second())) {
+                if (server.span().type().call() != null && spec.covers(server.span().second())) {
                     SourceId source = fragments.get(server.fragment()).source().source();
                     subtract(server.span(), weights.applyAsDouble(source));
                 }
@@ -329,7 +329,7 @@ public final class CallCounts {
                                 ? null
                                 : targets.computeIfAbsent(own.target(), CallTarget::parse);
                 boolean isOpen = target != null && target.kind() != CallTarget.Kind.SERVICE;
-                if (plan.covers(orphan.span().second())) {
+                if (spec.covers(orphan.span().second())) {
                     addAnswer(parent.type(), isOpen ? target : null, orphan.span(), ofParent);
                     SpanDimensions child = orphan.span().type();
                     // A sidecar proxy's only span was counted as a call to an unknown target.
@@ -342,7 +342,7 @@ public final class CallCounts {
                 }
                 if (isOpen
                         && answers(orphan.span().type(), parent.type())
-                        && plan.covers(parent.second())
+                        && spec.covers(parent.second())
                         && answered.add(parent)) {
                     takeBack(parent, ofParent);
                 }

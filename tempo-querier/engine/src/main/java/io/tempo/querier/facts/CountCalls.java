@@ -18,21 +18,21 @@ public record CountCalls(CountSpans ofSources) implements JoinQuery<CountCalls.R
     public Reducer<Result> begin() {
         Result sums =
                 new Result(
-                        new CountTable(ofSources.plan()),
+                        new CountTable(ofSources.spec()),
                         new CallCounts(FactResult.MAX_COUNT_BYTES));
         return new FragmentReducer<>() {
             @Override
-            public long add(int source, long salt, FactResult rows) {
+            public long add(int source, long salt, FactResult facts) {
                 long before = sums.memoryBytes();
-                sums.spans.add(rows.countTable());
-                sums.calls.add(rows.calls(), 1);
-                return super.add(source, salt, rows) + sums.memoryBytes() - before;
+                sums.spans.add(facts.countTable());
+                sums.calls.add(facts.calls(), 1);
+                return super.add(source, salt, facts) + sums.memoryBytes() - before;
             }
 
             @Override
             Result finish(FragmentJoin join) {
                 sums.calls.addLinks(
-                        join, ofSources.plan(), _ -> ofSources.choice().weightOfSplit());
+                        join, ofSources.spec(), _ -> ofSources.choice().weightOfSplit());
                 return sums;
             }
         };

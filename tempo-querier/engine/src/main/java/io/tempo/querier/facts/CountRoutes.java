@@ -23,8 +23,8 @@ import java.util.List;
 public record CountRoutes(SelectedTraces choice, int stepSeconds) implements FactQuery {
 
     @Override
-    public ReadWindow extent() {
-        return choice.extent();
+    public ReadWindow window() {
+        return choice.window();
     }
 
     @Override
@@ -43,7 +43,7 @@ public record CountRoutes(SelectedTraces choice, int stepSeconds) implements Fac
         for (BitSet some : List.of(rows.whole(), rows.fragments())) {
             if (!some.isEmpty()) {
                 double weight = some.intersects(rows.fragments()) ? choice.splitWeight() : 1;
-                count(source, rows.traces(), some, weight / extent().share(), routes);
+                count(source, rows.traces(), some, weight / window().share(), routes);
             }
         }
     }

@@ -17,7 +17,7 @@ import java.util.EnumSet;
 
 /**
  * A query that counts the spans of the selected traces in up to two ways. It counts them by
- * operation, unless {@code plan} asks for no counts. If {@code withCalls} is set, it also counts
+ * operation, unless {@code spec} asks for no counts. If {@code withCalls} is set, it also counts
  * the calls between services. A caller's and a callee's span may be stored in different blocks, so
  * the query returns the spans that may form such a pair, for the query-frontend to match up.
  *
@@ -27,20 +27,20 @@ import java.util.EnumSet;
  */
 public record CountSpans(
         SelectedTraces choice,
-        CountSpec plan,
+        CountSpec spec,
         boolean withCalls,
         KeyBloomFilter parents,
         KeyBloomFilter withSharedIds)
         implements FactQuery {
     @Override
-    public ReadWindow extent() {
-        return choice.extent();
+    public ReadWindow window() {
+        return choice.window();
     }
 
     @Override
     public void answer(FactSource source, FactResult.Builder answer) throws IOException {
         SelectedTraces.Rows rows = choice.select(source);
-        double weight = 1 / extent().share();
+        double weight = 1 / window().share();
         boolean withBoundarySpans = withCalls && !parents.isEmpty();
         // Two passes decompress every chunk twice. But span ids are read only for split traces.
         if (choice.splitWeight() == 1 && !withBoundarySpans) {
@@ -69,9 +69,9 @@ public record CountSpans(
             return;
         }
         SpanCounter operations =
-                plan.kinds().isEmpty()
+                spec.kinds().isEmpty()
                         ? null
-                        : new SpanCounter(answer.countTable(plan), traces, weight);
+                        : new SpanCounter(answer.countTable(spec), traces, weight);
         CallCounts.Counter calls = withCalls ? answer.calls.counter(traces, weight) : null;
         source.readSpans(
                 rows,
@@ -87,7 +87,7 @@ public record CountSpans(
                         if (operations != null) {
                             operations.add(type, second, duration);
                         }
-                        if (calls != null && plan.covers(second)) {
+                        if (calls != null && spec.covers(second)) {
                             calls.add(type, duration);
                         }
                     }

@@ -16,7 +16,7 @@ public record CountSplitTraces(
         ReadFragments ofSources,
         SelectedTraces choice,
         HashIndex skipped,
-        CountSpec plan,
+        CountSpec spec,
         boolean withErrorDetails)
         implements JoinQuery<TraceCounts> {
 
@@ -25,7 +25,7 @@ public record CountSplitTraces(
         return new FragmentReducer<>() {
             @Override
             TraceCounts finish(FragmentJoin join) {
-                TraceCounts counts = new TraceCounts(plan, FactResult.MAX_COUNT_BYTES);
+                TraceCounts counts = new TraceCounts(spec, FactResult.MAX_COUNT_BYTES);
                 TraceCounts.JoinedCounter counter = counts.counter(choice, withErrorDetails);
                 for (int trace = 0; trace < join.size(); trace++) {
                     if (choice.selects(join.key(trace)) && skipped.find(join.key(trace)) < 0) {

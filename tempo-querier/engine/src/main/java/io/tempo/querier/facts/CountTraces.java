@@ -30,7 +30,7 @@ import java.util.List;
  */
 public record CountTraces(
         SelectedTraces choice,
-        CountSpec plan,
+        CountSpec spec,
         List<String> tests,
         boolean withIds,
         boolean withErrorDetails)
@@ -50,8 +50,8 @@ public record CountTraces(
     public static final int ID_LOW = 3;
 
     @Override
-    public ReadWindow extent() {
-        return choice.extent();
+    public ReadWindow window() {
+        return choice.window();
     }
 
     @Override
@@ -59,8 +59,8 @@ public record CountTraces(
         SelectedTraces.Rows rows = choice.divide(source);
         TraceCounter counter =
                 new TraceCounter(
-                        answer.countTable(plan), answer.errors, answer.strata, withErrorDetails);
-        double weight = 1 / extent().share();
+                        answer.countTable(spec), answer.errors, answer.strata, withErrorDetails);
+        double weight = 1 / window().share();
         BitSet whole = rows.whole();
         for (int row = whole.nextSetBit(0); row >= 0; row = whole.nextSetBit(row + 1)) {
             counter.add(new WholeTrace(rows.traces(), row), weight);

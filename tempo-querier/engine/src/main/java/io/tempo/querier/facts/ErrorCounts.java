@@ -113,14 +113,14 @@ public final class ErrorCounts {
             CountedTrace trace,
             List<ErrorFact> errors,
             double stored,
-            CountSpec plan,
+            CountSpec spec,
             boolean withDetails) {
         Set<ErrorKey> seen = errors.size() == 1 ? null : new HashSet<>();
         ErrorFact first = null;
         boolean allLackCallees = true;
         for (ErrorFact error : errors) {
             ErrorKey key = error.type().key();
-            if (!plan.covers(error.second()) || (seen != null && !seen.add(key))) {
+            if (!spec.covers(error.second()) || (seen != null && !seen.add(key))) {
                 continue;
             }
             if (withDetails && seen != null && !seen.add(key.withOtherMessages())) {
@@ -141,7 +141,7 @@ public final class ErrorCounts {
                     error,
                     stored,
                     weight == 1 && trace.isSure(),
-                    (int) plan.stepOf(error.second()));
+                    (int) spec.stepOf(error.second()));
             if (withDetails) {
                 if (admitted.equals(own) || tally.examples().isEmpty()) {
                     tally.addDetails(trace, error, stored);
@@ -164,9 +164,9 @@ public final class ErrorCounts {
     }
 
     /** Counts a trace only in the totals, if one of its errors lies in the plan's time range. */
-    void addToTotals(CountedTrace trace, List<ErrorFact> errors, double stored, CountSpec plan) {
+    void addToTotals(CountedTrace trace, List<ErrorFact> errors, double stored, CountSpec spec) {
         for (ErrorFact error : errors) {
-            if (plan.covers(error.second())) {
+            if (spec.covers(error.second())) {
                 addToTotals(trace, error, stored);
                 return;
             }

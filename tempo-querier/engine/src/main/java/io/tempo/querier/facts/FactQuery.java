@@ -23,7 +23,7 @@ public sealed interface FactQuery
                 ListMatchingTraces,
                 FindSpanIds {
     /** Returns the time range and the share of the traces that this query reads. */
-    ReadWindow extent();
+    ReadWindow window();
 
     /** Runs this query on one row group, and adds what it finds to the job's result. */
     void answer(FactSource source, FactResult.Builder answer) throws IOException;

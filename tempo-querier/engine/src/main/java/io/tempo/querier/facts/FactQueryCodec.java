@@ -37,7 +37,7 @@ public final class FactQueryCodec {
             case ListOrphans list -> message.setListOrphans(message(list));
             case ReadFragments read -> message.setReadFragments(message(read));
             case SumStoredCounts sum ->
-                    message.getSumStoredCountsBuilder().setPlan(message(sum.plan()));
+                    message.getSumStoredCountsBuilder().setPlan(message(sum.spec()));
             case CountRoutes count ->
                     message.getCountRoutesBuilder()
                             .setSelection(message(count.choice()))
@@ -53,7 +53,7 @@ public final class FactQueryCodec {
             case ListMatchingTraces list -> message.setListMatchingTraces(message(list));
             case FindSpanIds find ->
                     message.getFindSpanIdsBuilder()
-                            .setExtent(message(find.extent()))
+                            .setExtent(message(find.window()))
                             .addAllTraces(message(find.traces()))
                             .addAllSpans(message(find.spans()));
         }
@@ -97,14 +97,14 @@ public final class FactQueryCodec {
 
     static RowsMessages.ListOrphansQuery message(ListOrphans list) {
         return RowsMessages.ListOrphansQuery.newBuilder()
-                .setExtent(message(list.extent()))
+                .setExtent(message(list.window()))
                 .setWithRoots(list.withRoots())
                 .build();
     }
 
     static RowsMessages.ReadFragmentsQuery message(ReadFragments read) {
         return RowsMessages.ReadFragmentsQuery.newBuilder()
-                .setExtent(message(read.extent()))
+                .setExtent(message(read.window()))
                 .setSplit(read.split().toMessage())
                 .setWithErrors(read.withErrors().toMessage())
                 .setParents(read.parents().toMessage())
@@ -130,7 +130,7 @@ public final class FactQueryCodec {
     private static RowsMessages.CountTracesQuery message(CountTraces count) {
         return RowsMessages.CountTracesQuery.newBuilder()
                 .setSelection(message(count.choice()))
-                .setPlan(message(count.plan()))
+                .setPlan(message(count.spec()))
                 .addAllTests(count.tests())
                 .setWithIds(count.withIds())
                 .setWithErrorDetails(count.withErrorDetails())
@@ -143,7 +143,7 @@ public final class FactQueryCodec {
             message.setWithSharedIds(count.withSharedIds().toMessage());
         }
         return message.setSelection(message(count.choice()))
-                .setPlan(message(count.plan()))
+                .setPlan(message(count.spec()))
                 .setWithCalls(count.withCalls())
                 .setParents(count.parents().toMessage())
                 .build();
@@ -159,19 +159,19 @@ public final class FactQueryCodec {
                 .build();
     }
 
-    private static RowsMessages.Extent message(ReadWindow extent) {
+    private static RowsMessages.Extent message(ReadWindow window) {
         return RowsMessages.Extent.newBuilder()
-                .setStartSecond(extent.startSecond())
-                .setEndSecond(extent.endSecond())
-                .setReachSeconds(extent.reachSeconds())
-                .setShare(extent.share())
-                .setOnlyErrors(extent.onlyErrors())
+                .setStartSecond(window.startSecond())
+                .setEndSecond(window.endSecond())
+                .setReachSeconds(window.reachSeconds())
+                .setShare(window.share())
+                .setOnlyErrors(window.onlyErrors())
                 .build();
     }
 
     static RowsMessages.Selection message(SelectedTraces choice) {
         return RowsMessages.Selection.newBuilder()
-                .setExtent(message(choice.extent()))
+                .setExtent(message(choice.window()))
                 .setFilter(choice.filter())
                 .setSplit(choice.split().toMessage())
                 .addAllSelected(message(choice.selected()))
@@ -180,12 +180,12 @@ public final class FactQueryCodec {
     }
 
     /** Returns the message of a plan. */
-    public static RowsMessages.Plan message(CountSpec plan) {
+    public static RowsMessages.Plan message(CountSpec spec) {
         return RowsMessages.Plan.newBuilder()
-                .setStartSecond(plan.startSecond())
-                .setEndSecond(plan.endSecond())
-                .setStepSeconds(plan.stepSeconds())
-                .addAllKinds(plan.kinds().stream().map(CountKey.Kind::ordinal).toList())
+                .setStartSecond(spec.startSecond())
+                .setEndSecond(spec.endSecond())
+                .setStepSeconds(spec.stepSeconds())
+                .addAllKinds(spec.kinds().stream().map(CountKey.Kind::ordinal).toList())
                 .build();
     }
 

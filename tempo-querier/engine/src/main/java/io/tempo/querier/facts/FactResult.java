@@ -67,8 +67,8 @@ public record FactResult(
         }
 
         /** Returns the table to which counts are added. Every call must pass the same plan. */
-        CountTable countTable(CountSpec plan) {
-            countTable = countTable.plan().equals(plan) ? countTable : new CountTable(plan);
+        CountTable countTable(CountSpec spec) {
+            countTable = countTable.plan().equals(spec) ? countTable : new CountTable(spec);
             return countTable;
         }
 

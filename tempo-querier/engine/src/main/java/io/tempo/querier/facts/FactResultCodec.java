@@ -16,7 +16,7 @@ import java.io.IOException;
 import java.util.function.Consumer;
 
 /**
- * Converts a {@link FactResult} to and from the messages of {@code rows.proto}. Each query has a
+ * Converts a {@link FactResult} to and from the messages of {@code facts.proto}. Each query has a
  * result message of its own, so a change to one leaves the others compatible.
  */
 public final class FactResultCodec {
@@ -36,41 +36,42 @@ public final class FactResultCodec {
     private FactResultCodec() {}
 
     /** Returns the message with the fields that a query has filled. */
-    public static RowsMessages.Result encode(FactQuery query, FactResult rows) {
+    public static RowsMessages.Result encode(FactQuery query, FactResult facts) {
         RowsMessages.Result.Builder message = RowsMessages.Result.newBuilder();
         switch (query) {
             case FindSpansWithoutFacts _ ->
-                    message.getFindSpansWithoutRowsBuilder().setBatches(listOf(rows));
-            case ListOrphans _ -> message.getListOrphansBuilder().setOrphans(listOf(rows));
+                    message.getFindSpansWithoutRowsBuilder().setBatches(listOf(facts));
+            case ListOrphans _ -> message.getListOrphansBuilder().setOrphans(listOf(facts));
             case ReadFragments _ ->
-                    message.getReadFragmentsBuilder().setFragments(packed(rows.fragments()::write));
+                    message.getReadFragmentsBuilder()
+                            .setFragments(packed(facts.fragments()::write));
             case SumStoredCounts _ ->
-                    message.getSumStoredCountsBuilder().setCounts(packed(rows.countTable()));
+                    message.getSumStoredCountsBuilder().setCounts(packed(facts.countTable()));
             case CountRoutes _ ->
-                    message.getCountRoutesBuilder().setRoutes(packed(rows.routes()::write));
+                    message.getCountRoutesBuilder().setRoutes(packed(facts.routes()::write));
             case ListSlowRequests _ ->
                     message.getListSlowRequestsBuilder()
-                            .setTraces(packed(rows.fragments()::write))
-                            .setRequests(listOf(rows));
+                            .setTraces(packed(facts.fragments()::write))
+                            .setRequests(listOf(facts));
             case CountTraces _ ->
                     message.getCountTracesBuilder()
-                            .setCounts(packed(rows.countTable()))
-                            .setErrors(rows.errors().toMessage())
-                            .setStrata(rows.strata().toMessage())
-                            .setTestedFragments(listOf(rows));
+                            .setCounts(packed(facts.countTable()))
+                            .setErrors(facts.errors().toMessage())
+                            .setStrata(facts.strata().toMessage())
+                            .setTestedFragments(listOf(facts));
             case CountSpans _ ->
                     message.getCountSpansBuilder()
-                            .setCounts(packed(rows.countTable()))
-                            .setCalls(rows.calls().toMessage())
-                            .setFragments(packed(rows.fragments()::write));
+                            .setCounts(packed(facts.countTable()))
+                            .setCalls(facts.calls().toMessage())
+                            .setFragments(packed(facts.fragments()::write));
             case SampleCallTrees _ ->
                     message.getSampleCallTreesBuilder()
-                            .setTraces(packed(rows.fragments()::write))
-                            .setSpans(packed(rows.spans()::write))
-                            .setIds(listOf(rows));
+                            .setTraces(packed(facts.fragments()::write))
+                            .setSpans(packed(facts.spans()::write))
+                            .setIds(listOf(facts));
             case ListMatchingTraces _ ->
-                    message.getListMatchingTracesBuilder().setTraces(listOf(rows));
-            case FindSpanIds _ -> message.getFindSpanIdsBuilder().setSpans(listOf(rows));
+                    message.getListMatchingTracesBuilder().setTraces(listOf(facts));
+            case FindSpanIds _ -> message.getFindSpanIdsBuilder().setSpans(listOf(facts));
         }
         return message.build();
     }
@@ -120,10 +121,10 @@ public final class FactResultCodec {
         return new FactResult(counts, errors, calls, strata, routes, fragments, spans, list);
     }
 
-    private static RowsMessages.Table listOf(FactResult rows) {
+    private static RowsMessages.Table listOf(FactResult facts) {
         return RowsMessages.Table.newBuilder()
                 .setColumns(FactResult.LIST_COLUMNS)
-                .setCells(packed(rows.list()::write))
+                .setCells(packed(facts.list()::write))
                 .build();
     }
 

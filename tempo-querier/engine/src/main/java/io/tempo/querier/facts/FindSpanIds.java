@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
  * @param traces the keys of the traces that contain the spans
  * @param spans the {@linkplain OrphanSpans#keyOf keys} of the spans
  */
-public record FindSpanIds(ReadWindow extent, HashIndex traces, HashIndex spans)
+public record FindSpanIds(ReadWindow window, HashIndex traces, HashIndex spans)
         implements FactQuery {
     /**
      * The column of the result list that holds the span's {@linkplain OrphanSpans#keyOf key}. The
@@ -34,10 +34,10 @@ public record FindSpanIds(ReadWindow extent, HashIndex traces, HashIndex spans)
 
     @Override
     public void answer(FactSource source, FactResult.Builder answer) throws IOException {
-        TraceFacts rows = source.traces();
+        TraceFacts facts = source.traces();
         int[] found =
-                IntStream.range(0, rows.size())
-                        .filter(row -> traces.find(rows.hash(row) + source.salt()) >= 0)
+                IntStream.range(0, facts.size())
+                        .filter(row -> traces.find(facts.hash(row) + source.salt()) >= 0)
                         .toArray();
         if (found.length == 0) {
             return;
@@ -46,7 +46,7 @@ public record FindSpanIds(ReadWindow extent, HashIndex traces, HashIndex spans)
         table.readAhead(List.of(TableColumn.Derived.STRUCTURE, TraceTable.NumberField.SPAN_ID));
         long[] ids = table.numbers(TraceTable.NumberField.SPAN_ID);
         for (int i = 0; i < found.length; i++) {
-            long trace = rows.hash(found[i]) + source.salt();
+            long trace = facts.hash(found[i]) + source.salt();
             for (int span = table.traceSpanStart()[i];
                     span < table.traceSpanStart()[i + 1];
                     span++) {

@@ -7,7 +7,7 @@ import io.tempo.querier.facts.scan.ReadWindow;
 /**
  * A query that finds out how much recent data is still slow to diagnose. A diagnosis counts
  * per-trace and per-span summaries, called rows, which must first be built for spans in memory.
- * This query lists the batches of spans that have no rows yet, without building them.
+ * This query lists the batches of spans that have no facts yet, without building them.
  */
 public record FindSpansWithoutFacts() implements FactQuery {
     /**
@@ -19,7 +19,7 @@ public record FindSpansWithoutFacts() implements FactQuery {
     public static final int ARRIVAL = 1;
 
     @Override
-    public ReadWindow extent() {
+    public ReadWindow window() {
         return new ReadWindow(0, CountSpec.MAX_SECOND, 0, 1, false);
     }
 

@@ -12,11 +12,11 @@ abstract class FragmentReducer<R> implements JoinQuery.Reducer<R> {
     private final List<FragmentJoin.SourceRows> sources = new ArrayList<>();
 
     @Override
-    public long add(int source, long salt, FactResult rows) {
+    public long add(int source, long salt, FactResult facts) {
         sources.add(
-                new FragmentJoin.SourceRows(new SourceId.InJob(source), salt, rows.fragments()));
+                new FragmentJoin.SourceRows(new SourceId.InJob(source), salt, facts.fragments()));
         // The join takes about as much as the rows.
-        return 2 * rows.fragments().memoryBytes();
+        return 2 * facts.fragments().memoryBytes();
     }
 
     @Override

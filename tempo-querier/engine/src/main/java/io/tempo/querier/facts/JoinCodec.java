@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Converts a {@link JoinQuery} and its result to and from the messages of {@code rows.proto}. */
+/** Converts a {@link JoinQuery} and its result to and from the messages of {@code facts.proto}. */
 public final class JoinCodec {
 
     private JoinCodec() {}
@@ -26,7 +26,7 @@ public final class JoinCodec {
                             .setOfSources(FactQueryCodec.message(count.ofSources()))
                             .setSelection(FactQueryCodec.message(count.choice()))
                             .addAllSkipped(FactQueryCodec.message(count.skipped()))
-                            .setPlan(FactQueryCodec.message(count.plan()))
+                            .setPlan(FactQueryCodec.message(count.spec()))
                             .setWithErrorDetails(count.withErrorDetails());
             case SelectSplitTraces select -> message.setSelectSplitTraces(message(select));
             case CountCalls count ->
@@ -56,7 +56,7 @@ public final class JoinCodec {
             case SelectSplitTraces.Sampled wanted ->
                     message.getSampledBuilder()
                             .addAllRates(FactQueryCodec.message(wanted.rates().byStratum()))
-                            .setPlan(FactQueryCodec.message(wanted.plan()))
+                            .setPlan(FactQueryCodec.message(wanted.spec()))
                             .setHaveRandomIds(wanted.haveRandomIds());
         }
         return message.build();
@@ -132,7 +132,7 @@ public final class JoinCodec {
                 for (SelectSplitTraces.Fragments fragments : selected.bySource()) {
                     fields.addBySourceBuilder()
                             .setSource(fragments.source())
-                            .setRows(FactResultCodec.packed(fragments.rows()::write));
+                            .setRows(FactResultCodec.packed(fragments.facts()::write));
                 }
             }
             case CountCalls.Result counts ->

@@ -27,7 +27,7 @@ public sealed interface JoinQuery<R extends JoinResult>
          * @param salt see {@link FactSource#salt}
          * @return about how many more heap bytes the job needs for it until it ends
          */
-        long add(int source, long salt, FactResult rows);
+        long add(int source, long salt, FactResult facts);
 
         R finish();
     }

@@ -104,8 +104,8 @@ public record ListMatchingTraces(
     }
 
     @Override
-    public ReadWindow extent() {
-        return choice.extent();
+    public ReadWindow window() {
+        return choice.window();
     }
 
     @Override
@@ -113,7 +113,7 @@ public record ListMatchingTraces(
         SelectedTraces.Rows rows = choice.select(source);
         TraceFacts traces = rows.traces();
         BitSet open = rows.whole();
-        rows.fragments().stream().filter(row -> extent().has(traces, row)).forEach(open::set);
+        rows.fragments().stream().filter(row -> window().has(traces, row)).forEach(open::set);
         boolean areRandom =
                 traces.size() >= SampleCallTrees.LEAST_SORTED_ROWS && source.hasRandomIds();
         int end = open.length();

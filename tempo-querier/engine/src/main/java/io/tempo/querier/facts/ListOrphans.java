@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
  * @param withRoots whether to list root spans too, with a parent id of 0, so that duplicates can be
  *     detected
  */
-public record ListOrphans(ReadWindow extent, boolean withRoots) implements FactQuery {
+public record ListOrphans(ReadWindow window, boolean withRoots) implements FactQuery {
     // The columns of the result list.
     static final int KEY = 0;
     static final int PARENT_ID = 1;
@@ -46,24 +46,24 @@ public record ListOrphans(ReadWindow extent, boolean withRoots) implements FactQ
 
     @Override
     public void answer(FactSource source, FactResult.Builder answer) throws IOException {
-        TraceFacts rows = extent.rowsOf(source);
-        IntPredicate isRead = extent.readIn(source, rows);
-        boolean areRandom = !extent.onlyErrors() && source.hasRandomIds();
-        for (int row = 0; row < rows.size(); row++) {
-            if (withRoots && rows.spanType(rows.top(row)).isRoot() && extent.has(rows, row)) {
-                answer.list.addRow().set(KEY, rows.hash(row) + source.salt());
+        TraceFacts facts = window.rowsOf(source);
+        IntPredicate isRead = window.readIn(source, facts);
+        boolean areRandom = !window.onlyErrors() && source.hasRandomIds();
+        for (int row = 0; row < facts.size(); row++) {
+            if (withRoots && facts.spanType(facts.top(row)).isRoot() && window.has(facts, row)) {
+                answer.list.addRow().set(KEY, facts.hash(row) + source.salt());
             }
-            if (rows.hasBoundarySpans(row) && isRead.test(row)) {
-                for (BoundarySpan orphan : rows.boundarySpans(row)) {
+            if (facts.hasBoundarySpans(row) && isRead.test(row)) {
+                for (BoundarySpan orphan : facts.boundarySpans(row)) {
                     answer.list
                             .addRow()
-                            .set(KEY, rows.hash(row) + source.salt())
+                            .set(KEY, facts.hash(row) + source.salt())
                             .set(PARENT_ID, orphan.parentId())
-                            .set(ID, withRoots && extent.has(rows, row) ? orphan.id() : 0)
+                            .set(ID, withRoots && window.has(facts, row) ? orphan.id() : 0)
                             .set(
                                     SHARED_ID,
                                     orphan.type().kind() == SpanKind.SERVER ? orphan.id() : 0)
-                            .set(HAS_ERRORS, rows.hasErrors(row) ? 1 : 0)
+                            .set(HAS_ERRORS, facts.hasErrors(row) ? 1 : 0)
                             .set(HAS_RANDOM_ID, areRandom ? 1 : 0);
                 }
             }

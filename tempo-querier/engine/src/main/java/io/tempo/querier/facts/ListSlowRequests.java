@@ -51,8 +51,8 @@ public record ListSlowRequests(SelectedTraces choice, Map<SeriesKey, Integer> sl
     public static final int SPAN_NANOS = 4;
 
     @Override
-    public ReadWindow extent() {
-        return choice.extent();
+    public ReadWindow window() {
+        return choice.window();
     }
 
     @Override
@@ -133,8 +133,8 @@ public record ListSlowRequests(SelectedTraces choice, Map<SeriesKey, Integer> sl
             }
             if (spent > micros
                     && walk.bucketOf(series, calls, spent) >= buckets.get(series)
-                    && at >= extent().startSecond()
-                    && at <= extent().endSecond()) {
+                    && at >= window().startSecond()
+                    && at <= window().endSecond()) {
                 second = at;
                 micros = spent;
                 span = walk.slowestSpan(series);

@@ -90,8 +90,8 @@ public record OrphanSpans(
     }
 
     /** Returns the query that reads the fragments of these traces. */
-    public ReadFragments fragmentsIn(ReadWindow extent) {
-        return new ReadFragments(extent, traces, withErrors, parents);
+    public ReadFragments fragmentsIn(ReadWindow window) {
+        return new ReadFragments(window, traces, withErrors, parents);
     }
 
     /** Returns a query {@linkplain #ofGroups on all groups} for the group with these orphans. */
@@ -103,7 +103,7 @@ public record OrphanSpans(
             case CountTraces count ->
                     new CountTraces(
                             narrow(count.choice()),
-                            count.plan(),
+                            count.spec(),
                             count.tests(),
                             count.withIds(),
                             count.withErrorDetails());
@@ -131,7 +131,7 @@ public record OrphanSpans(
     public CountSpans narrow(CountSpans count) {
         return new CountSpans(
                 narrow(count.choice()),
-                count.plan(),
+                count.spec(),
                 count.withCalls(),
                 count.parents().isEmpty() ? KeyBloomFilter.NONE : parents,
                 count.withSharedIds());
@@ -141,7 +141,7 @@ public record OrphanSpans(
         return choice.split().isEmpty()
                 ? choice
                 : new SelectedTraces(
-                        choice.extent(),
+                        choice.window(),
                         choice.filter(),
                         traces,
                         narrow(choice.selected()),
@@ -151,7 +151,7 @@ public record OrphanSpans(
     /** Returns a selection for a join of this group, whose {@link #fragmentsIn} has the filters. */
     public SelectedTraces selectionOfJoin(SelectedTraces choice) {
         return new SelectedTraces(
-                choice.extent(),
+                choice.window(),
                 choice.filter(),
                 KeyBloomFilter.NONE,
                 narrow(choice.selected()),

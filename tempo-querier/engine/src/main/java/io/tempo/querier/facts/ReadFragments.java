@@ -24,17 +24,17 @@ import java.util.EnumSet;
  * @param parents the spans that may have a child in another block; see {@link OrphanSpans#parents}
  */
 public record ReadFragments(
-        ReadWindow extent, KeyBloomFilter split, KeyBloomFilter withErrors, KeyBloomFilter parents)
+        ReadWindow window, KeyBloomFilter split, KeyBloomFilter withErrors, KeyBloomFilter parents)
         implements FactQuery {
     @Override
     public void answer(FactSource source, FactResult.Builder answer) throws IOException {
-        SelectedTraces.Rows rows = SelectedTraces.ofAll(extent, split).divide(source);
+        SelectedTraces.Rows rows = SelectedTraces.ofAll(window, split).divide(source);
         TraceFacts traces = rows.traces();
         BitSet fragments = rows.fragments();
         BitSet failing = new BitSet();
         for (int row = fragments.nextSetBit(0); row >= 0; row = fragments.nextSetBit(row + 1)) {
             long key = traces.hash(row) + source.salt();
-            if (!extent.onlyErrors() && (traces.hasErrors(row) || withErrors.mayHave(key))) {
+            if (!window.onlyErrors() && (traces.hasErrors(row) || withErrors.mayHave(key))) {
                 failing.set(row);
             } else {
                 answer.fragments.copy(traces, row);

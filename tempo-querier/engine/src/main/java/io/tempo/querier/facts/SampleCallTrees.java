@@ -42,17 +42,17 @@ public record SampleCallTrees(SelectedTraces choice, SamplingRates rates, HashIn
     static final int LEAST_SORTED_ROWS = 256;
 
     @Override
-    public ReadWindow extent() {
-        return choice.extent();
+    public ReadWindow window() {
+        return choice.window();
     }
 
     /**
      * Returns the sampling hash of a trace: a pseudo-random number from 0 to 1. A trace is sampled
      * if this number is below the sampling rate.
      */
-    public static double samplingHashOf(long hash, boolean hasRandomId, ReadWindow extent) {
+    public static double samplingHashOf(long hash, boolean hasRandomId, ReadWindow window) {
         return hasRandomId
-                ? TraceFacts.shareOf(hash) / extent.share()
+                ? TraceFacts.shareOf(hash) / window.share()
                 : TraceFacts.randomShareOf(hash);
     }
 
@@ -66,11 +66,11 @@ public record SampleCallTrees(SelectedTraces choice, SamplingRates rates, HashIn
         double highestRate = rates.highest();
         for (int row = whole.nextSetBit(0); row >= 0; row = whole.nextSetBit(row + 1)) {
             long second = traces.countedSecond(row);
-            double samplingHash = samplingHashOf(traces.hash(row), areRandom, extent());
+            double samplingHash = samplingHashOf(traces.hash(row), areRandom, window());
             // The first test spares most traces the decoding of their errors.
             if (samplingHash < highestRate
-                    && second >= extent().startSecond()
-                    && second <= extent().endSecond()
+                    && second >= window().startSecond()
+                    && second <= window().endSecond()
                     && rates.draws(new WholeTrace(traces, row), samplingHash)) {
                 drawn.set(row);
             }

@@ -25,21 +25,21 @@ public record SelectSplitTraces(
 
     /** Tells which of the traces that pass the filter are wanted. */
     public sealed interface Wanted {
-        boolean test(long key, JoinedTrace trace, ReadWindow extent);
+        boolean test(long key, JoinedTrace trace, ReadWindow window);
     }
 
     /** The traces in the time range whose outcome is only a guess. */
     public record Unsure() implements Wanted {
         @Override
-        public boolean test(long key, JoinedTrace trace, ReadWindow extent) {
-            return !trace.isSure() && trace.isIn(extent);
+        public boolean test(long key, JoinedTrace trace, ReadWindow window) {
+            return !trace.isSure() && trace.isIn(window);
         }
     }
 
     /** The traces with some keys. */
     public record WithKeys(HashIndex keys) implements Wanted {
         @Override
-        public boolean test(long key, JoinedTrace trace, ReadWindow extent) {
+        public boolean test(long key, JoinedTrace trace, ReadWindow window) {
             return keys.find(key) >= 0;
         }
     }
@@ -50,10 +50,10 @@ public record SelectSplitTraces(
      */
     public record WithErrors(HashIndex errors, HashIndex excluded) implements Wanted {
         @Override
-        public boolean test(long key, JoinedTrace trace, ReadWindow extent) {
+        public boolean test(long key, JoinedTrace trace, ReadWindow window) {
             return ListMatchingTraces.hasAny(trace.errors(), errors)
                     && !ListMatchingTraces.hasAny(trace.errors(), excluded)
-                    && trace.isIn(extent);
+                    && trace.isIn(window);
         }
     }
 
@@ -62,17 +62,17 @@ public record SelectSplitTraces(
      *
      * @param haveRandomIds see {@link OrphanSpans#haveRandomIds}
      */
-    public record Sampled(SamplingRates rates, CountSpec plan, boolean haveRandomIds)
+    public record Sampled(SamplingRates rates, CountSpec spec, boolean haveRandomIds)
             implements Wanted {
         @Override
-        public boolean test(long key, JoinedTrace trace, ReadWindow extent) {
-            TraceFacts rows = trace.rows();
-            return plan.covers(rows.countedSecond(trace.row()))
-                    && !rows.isOnlyLogged(trace.row())
+        public boolean test(long key, JoinedTrace trace, ReadWindow window) {
+            TraceFacts facts = trace.facts();
+            return spec.covers(facts.countedSecond(trace.row()))
+                    && !facts.isOnlyLogged(trace.row())
                     && rates.draws(
                             trace,
                             SampleCallTrees.samplingHashOf(
-                                    rows.hash(trace.row()), haveRandomIds, extent));
+                                    facts.hash(trace.row()), haveRandomIds, window));
         }
     }
 
@@ -81,7 +81,7 @@ public record SelectSplitTraces(
      *
      * @param source its position in the job
      */
-    public record Fragments(int source, TraceFacts rows) {}
+    public record Fragments(int source, TraceFacts facts) {}
 
     /**
      * The fragments of the wanted traces.
@@ -91,7 +91,7 @@ public record SelectSplitTraces(
     public record Result(List<Fragments> bySource, boolean isCut) implements JoinResult {
         @Override
         public long memoryBytes() {
-            return bySource.stream().mapToLong(one -> one.rows.memoryBytes()).sum();
+            return bySource.stream().mapToLong(one -> one.facts.memoryBytes()).sum();
         }
     }
 
@@ -106,7 +106,7 @@ public record SelectSplitTraces(
                     if (choice.selects(key)
                             && skipped.find(key) < 0
                             && wanted.test(
-                                    key, JoinedTrace.of(join.fragments(trace)), choice.extent())) {
+                                    key, JoinedTrace.of(join.fragments(trace)), choice.window())) {
                         if (keys.size() == limit) {
                             return new Result(fragmentsOf(keys, join), true);
                         }
@@ -122,14 +122,14 @@ public record SelectSplitTraces(
         List<Fragments> bySource = new ArrayList<>();
         for (FragmentJoin.SourceRows source : join.sources()) {
             TraceFacts.Builder copies = new TraceFacts.Builder();
-            for (int row = 0; row < source.rows().size(); row++) {
-                if (keys.find(source.rows().hash(row) + source.salt()) >= 0) {
-                    copies.copy(source.rows(), row);
+            for (int row = 0; row < source.facts().size(); row++) {
+                if (keys.find(source.facts().hash(row) + source.salt()) >= 0) {
+                    copies.copy(source.facts(), row);
                 }
             }
-            TraceFacts rows = copies.build();
-            if (rows.size() > 0) {
-                bySource.add(new Fragments(((SourceId.InJob) source.source()).position(), rows));
+            TraceFacts facts = copies.build();
+            if (facts.size() > 0) {
+                bySource.add(new Fragments(((SourceId.InJob) source.source()).position(), facts));
             }
         }
         return bySource;

@@ -10,14 +10,14 @@ import java.io.IOException;
  * A query that adds up the precomputed counts that blocks have stored. A trace that is stored in
  * several blocks is counted in each of them.
  */
-public record SumStoredCounts(CountSpec plan) implements FactQuery {
+public record SumStoredCounts(CountSpec spec) implements FactQuery {
     @Override
-    public ReadWindow extent() {
-        return new ReadWindow(plan.startSecond(), plan.endSecond(), 0, 1, false);
+    public ReadWindow window() {
+        return new ReadWindow(spec.startSecond(), spec.endSecond(), 0, 1, false);
     }
 
     @Override
     public void answer(FactSource source, FactResult.Builder answer) throws IOException {
-        source.addSums(answer.countTable(plan));
+        source.addSums(answer.countTable(spec));
     }
 }

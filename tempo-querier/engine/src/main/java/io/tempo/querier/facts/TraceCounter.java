@@ -21,7 +21,7 @@ public final class TraceCounter {
     private static final int OUTCOMES = Outcome.values().length;
 
     private final CountTable countTable;
-    private final CountSpec plan;
+    private final CountSpec spec;
     private final ErrorCounts errors;
     private final StratumSizes strata;
     private final boolean countsTraces;
@@ -52,40 +52,40 @@ public final class TraceCounter {
             boolean withErrorDetails) {
         this.withErrorDetails = withErrorDetails;
         this.countTable = countTable;
-        this.plan = countTable.plan();
+        this.spec = countTable.plan();
         this.errors = errors;
         this.strata = strata;
-        countsTraces = plan.counts(CountKey.Kind.TRACE);
-        countsRequests = plan.counts(CountKey.Kind.REQUEST);
-        countsErrors = plan.counts(CountKey.Kind.ERROR);
+        countsTraces = spec.counts(CountKey.Kind.TRACE);
+        countsRequests = spec.counts(CountKey.Kind.REQUEST);
+        countsErrors = spec.counts(CountKey.Kind.ERROR);
         onlyErrorTotals = countsRequests && !countsTraces && !withErrorDetails;
     }
 
     /** Counts one trace {@code weight} times, to make up for traces that are not read. */
     public void add(CountedTrace trace, double weight) {
-        TraceFacts rows = trace.rows();
+        TraceFacts facts = trace.facts();
         int row = trace.row();
-        if (rows.isOnlyLogged(row)) {
+        if (facts.isOnlyLogged(row)) {
             return;
         }
         List<ErrorFact> own = countsErrors || countsTraces ? trace.errors() : List.of();
-        if (countsTraces && plan.covers(rows.countedSecond(row))) {
+        if (countsTraces && spec.covers(facts.countedSecond(row))) {
             if (traceWeight != weight) {
                 traceWeight = weight;
                 traces =
                         countTable.tally(
                                 CountKey.of(CountKey.Kind.TRACE, Outcome.NO_ERRORS, 0, weight));
             }
-            traces.add(plan, rows.countedSecond(row), 0, 1);
+            traces.add(spec, facts.countedSecond(row), 0, 1);
             strata.add(StratumSizes.stratumOf(trace, own), weight, trace.spanCount());
         }
-        if (countsRequests && !trace.isBackground() && plan.covers(rows.second(row))) {
-            tallyOf(trace, weight).add(plan, rows.second(row), rows.bin(row), 1);
+        if (countsRequests && !trace.isBackground() && spec.covers(facts.second(row))) {
+            tallyOf(trace, weight).add(spec, facts.second(row), facts.bin(row), 1);
         }
         if (countsErrors && onlyErrorTotals) {
-            errors.addToTotals(trace, own, weight, plan);
+            errors.addToTotals(trace, own, weight, spec);
         } else if (countsErrors && !own.isEmpty()) {
-            errors.add(trace, own, weight, plan, withErrorDetails);
+            errors.add(trace, own, weight, spec, withErrorDetails);
         }
     }
 

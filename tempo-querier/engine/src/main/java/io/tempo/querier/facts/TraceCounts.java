@@ -34,8 +34,8 @@ public final class TraceCounts implements JoinResult {
     }
 
     /** Creates empty counts whose errors take about {@code maxErrorBytes} of heap at most. */
-    public TraceCounts(CountSpec plan, long maxErrorBytes) {
-        this(new CountTable(plan), new ErrorCounts(maxErrorBytes));
+    public TraceCounts(CountSpec spec, long maxErrorBytes) {
+        this(new CountTable(spec), new ErrorCounts(maxErrorBytes));
     }
 
     private TraceCounts(CountTable countTable, ErrorCounts errors) {
@@ -130,7 +130,7 @@ public final class TraceCounts implements JoinResult {
         /** Counts a trace that has passed the filter. */
         public void add(JoinedTrace trace) {
             counter.add(trace, choice.weightOfSplit());
-            if (!trace.isSure() && trace.isIn(choice.extent())) {
+            if (!trace.isSure() && trace.isIn(choice.window())) {
                 trace.errorsOfFragments()
                         .forEach(
                                 error ->
@@ -143,7 +143,7 @@ public final class TraceCounts implements JoinResult {
             hasConsumersWithoutRoot |=
                     top.kind() == SpanKind.CONSUMER
                             && !top.isRoot()
-                            && countTable.plan().covers(trace.rows().second(trace.row()));
+                            && countTable.plan().covers(trace.facts().second(trace.row()));
         }
     }
 

@@ -1,5 +1,5 @@
 /**
- * The queries that the diagnosis runs over {@linkplain io.tempo.core.index.facts rows} (the
+ * The queries that the diagnosis runs over {@linkplain io.tempo.core.index.facts facts} (the
  * per-trace, per-error and per-span summaries in a block's index), and the classes that add up
  * their results. A job runs one {@link io.tempo.querier.facts.FactQuery} on the row groups of one
  * source: a block, segment or partition.

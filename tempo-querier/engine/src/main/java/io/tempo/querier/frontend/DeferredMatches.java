@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  */
 final class DeferredMatches {
 
-    /** A block is expected to fill the list if it seems to have so many times as many matches. */
+    /** A block is expected to fill the list if it seems to have this many times as many matches. */
     private static final int SURPLUS = 2;
 
     /** Most pages are read anyway for a longer list. */
@@ -43,7 +43,7 @@ final class DeferredMatches {
     /** The deferred matches of each scan that has some. */
     private final List<SourceSlice> byScan = new ArrayList<>();
 
-    /** The matches of a task, of which {@code read} gets those that are complete. */
+    /** Tracks the matches of a task; {@code read} receives those that are fully read. */
     DeferredMatches(SearchTask task, TopTraces read) {
         this.task = task;
         this.ranked =

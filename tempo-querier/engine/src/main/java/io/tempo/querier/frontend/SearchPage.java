@@ -26,10 +26,10 @@ import java.util.Set;
  */
 public record SearchPage(Optional<TracePosition> after, List<Shown> shown) {
 
-    /** The beginning. */
+    /** The first page. */
     public static final SearchPage FIRST = new SearchPage(Optional.empty(), List.of());
 
-    /** So many without a rank keep a token under 3 kB, which fits a URL. */
+    /** The limit on entries without a rank keeps a page token under 3 kB, which fits a URL. */
     public static final int MAX_SHOWN = 240;
 
     /** A rank doubles the size of an entry. */

@@ -42,13 +42,13 @@ import java.util.stream.Stream;
  * stopped.
  */
 final class SearchRun {
-    /** Each step looks for split traces in so many times as much data as the one before. */
+    /** Each step looks for split traces in this many times as much data as the one before. */
     private static final int GROWTH = 4;
 
-    /** A later round takes up to so many traces more than the limit. */
+    /** A later round takes up to this many traces more than the limit. */
     private static final int MAX_EXTRA_TRACES = 1024;
 
-    /** Their rows are scanned a second time. */
+    /** Limits the early jobs for an exact word, whose rows are scanned again later. */
     private static final int MAX_EXACT_JOBS = 8;
 
     private final QuerySession session;
@@ -175,7 +175,7 @@ final class SearchRun {
         return plans.getLast().join() == JoinStrategy.Simple.AFTER_SCAN;
     }
 
-    /** The first of some scans that are of local blocks whose value index has a value. */
+    /** Returns the first scans of local blocks whose value index contains a value. */
     private List<PlannedJob> inLocalBlocks(
             SearchTask task, IndexPredicate value, List<PlannedJob> scans)
             throws InterruptedException {

@@ -31,7 +31,7 @@ final class SeenMoment {
         }
     }
 
-    /** The moment; the one before if some source did not answer. */
+    /** Returns up to when all arrivals were seen; the previous poll's moment if a source failed. */
     long orElse(long before) {
         return unanswered > 0 || earliest == Long.MAX_VALUE ? before : earliest;
     }

@@ -107,7 +107,7 @@ final class SeriesMerger implements Merger {
         return finish(0);
     }
 
-    /** Adds what rollups can answer; tells the stored and local blocks for which they have. */
+    /** Adds the series from rollups, and returns a test for the blocks that these cover. */
     private Predicate<BlockMeta> addRollups(BlockSelection stored) throws InterruptedException {
         Set<BlockMeta> answered = Sets.newIdentityHashSet();
         BlockSelector selector = session.selector();
@@ -192,7 +192,7 @@ final class SeriesMerger implements Merger {
                 session.work());
     }
 
-    /** The first interval all of which is after a time. */
+    /** Returns the first interval that lies entirely after a time. */
     private int firstIntervalAfter(long nanos) {
         TimeAxis axis = task.plan().request().axis();
         if (nanos < axis.startNanos()) {

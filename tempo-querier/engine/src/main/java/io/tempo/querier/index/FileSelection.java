@@ -199,18 +199,18 @@ final class FileSelection {
     }
 
     /** Takes away the row groups that have nothing in the window, or where a condition fails. */
-    void exclude(IndexPredicate condition) throws InterruptedException {
-        Narrowing matching = (search, rowGroups) -> search.matching(rowGroups, window, condition);
+    void exclude(IndexPredicate predicate) throws InterruptedException {
+        Narrowing matching = (search, rowGroups) -> search.matching(rowGroups, window, predicate);
         narrow(null, matching);
-        if (condition.equals(IndexPredicate.ALWAYS)) {
+        if (predicate.equals(IndexPredicate.ALWAYS)) {
             return;
         }
         List<IndexedBlocks> undecided =
-                inDayFiles((search, rowGroups) -> search.withLostValues(rowGroups, condition));
+                inDayFiles((search, rowGroups) -> search.withLostValues(rowGroups, predicate));
         narrow(useOwnIndexes(undecided), null, matching);
         List<IndexedBlocks> files = indexed();
         List<Optional<Map<String, BitSet>>> omitted =
-                read(files, (_, file) -> Omissions.of(file, condition));
+                read(files, (_, file) -> Omissions.of(file, predicate));
         for (int i = 0; i < files.size(); i++) {
             IndexedBlocks file = files.get(i);
             omitted.get(i)
@@ -230,7 +230,7 @@ final class FileSelection {
     /**
      * After {@link #exclude}, whose pages this needs, finds the stripes where a condition holds.
      */
-    void findStripes(IndexPredicate condition) throws InterruptedException {
+    void findStripes(IndexPredicate predicate) throws InterruptedException {
         IdentityHashMap<IndexedBlocks, BitSet> left = new IdentityHashMap<>();
         indexed().forEach(each -> left.put(each, rowGroups(each)));
         left.values().removeIf(rowGroups -> rowGroups.cardinality() > MAX_STRIPED_ROW_GROUPS);
@@ -238,7 +238,7 @@ final class FileSelection {
         List<Optional<Map<Integer, Stripes>>> found =
                 read(
                         files,
-                        (each, file) -> new IndexSearch(file).stripes(left.get(each), condition));
+                        (each, file) -> new IndexSearch(file).stripes(left.get(each), predicate));
         for (int i = 0; i < files.size(); i++) {
             IndexedBlocks each = files.get(i);
             found.get(i).orElse(Map.of()).forEach((g, stripes) -> keepStripes(each, g, stripes));

@@ -115,9 +115,9 @@ public final class IndexRun {
 
     private static void match(IndexQuery.Match query, FileSelection selection)
             throws InterruptedException {
-        selection.exclude(query.condition());
-        if (query.findsStripes() && !query.condition().equals(IndexPredicate.ALWAYS)) {
-            selection.findStripes(query.condition());
+        selection.exclude(query.predicate());
+        if (query.findsStripes() && !query.predicate().equals(IndexPredicate.ALWAYS)) {
+            selection.findStripes(query.predicate());
         }
         if (query.findsDurations()) {
             selection.findDurations();

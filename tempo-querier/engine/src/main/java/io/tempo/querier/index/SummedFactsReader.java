@@ -74,7 +74,7 @@ final class SummedFactsReader {
 
     private List<SummedFacts.Counts> counts(SumsQuery.Counts query, LongConsumer hold)
             throws InterruptedException {
-        CountTable all = new CountTable(query.plan());
+        CountTable all = new CountTable(query.spec());
         read(
                 query.section(),
                 (sum, _) -> {

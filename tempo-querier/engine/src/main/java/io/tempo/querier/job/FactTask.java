@@ -10,7 +10,7 @@ import io.tempo.querier.facts.FactQueryCodec;
 
 import java.util.function.Supplier;
 
-/** Answers a query of the diagnosis from the rows of a source. Immutable. */
+/** Answers a query of the diagnosis from the facts of a source. Immutable. */
 public final class FactTask implements Task<Answer.Rows> {
     private final FactQuery question;
     private final long queryStartNanos;

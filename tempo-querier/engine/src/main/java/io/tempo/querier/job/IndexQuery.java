@@ -13,12 +13,12 @@ public sealed interface IndexQuery {
      * @param findsDurations whether to report the longest trace of each remaining row group
      */
     record Match(
-            Window window, IndexPredicate condition, boolean findsStripes, boolean findsDurations)
+            Window window, IndexPredicate predicate, boolean findsStripes, boolean findsDurations)
             implements IndexQuery {
 
         /** Creates a query that only excludes row groups. */
-        public Match(Window window, IndexPredicate condition) {
-            this(window, condition, false, false);
+        public Match(Window window, IndexPredicate predicate) {
+            this(window, predicate, false, false);
         }
     }
 

@@ -20,8 +20,8 @@ public sealed interface SumsQuery<T extends Cacheable> {
     /** Returns the section of the day files that has these sums. */
     SummedFacts<T> section();
 
-    /** The counts of the stored steps that begin in a range, in the steps of {@code plan}. */
-    record Counts(CountSpec stored, CountSpec plan, long fromSecond, long toSecond)
+    /** The counts of the stored steps that begin in a range, in the steps of {@code spec}. */
+    record Counts(CountSpec stored, CountSpec spec, long fromSecond, long toSecond)
             implements SumsQuery<SummedFacts.Counts> {
 
         @Override

@@ -43,9 +43,9 @@ public final class TraceOutline {
         KIND,
         /** OTLP's number. */
         STATUS,
-        /** How many there are. */
+        /** The number of events. */
         EVENTS,
-        /** How many there are. */
+        /** The number of links. */
         LINKS;
 
         /** Whether many spans of a trace share a value. */

@@ -88,7 +88,7 @@ public final class BlockSample implements Coverage {
     }
 
     /** Returns how the counts of a counted source are scaled up, in the steps of a plan. */
-    public Expansion expansionOf(SourceId source, CountSpec plan) {
+    public Expansion expansionOf(SourceId source, CountSpec spec) {
         List<SourceSlice> blocks = represented.getOrDefault(source, List.of());
         if (blocks.size() <= 1) {
             return Expansion.NONE;
@@ -97,11 +97,11 @@ public final class BlockSample implements Coverage {
         Map<Integer, Double> byStep = new TreeMap<>();
         for (SourceSlice block : blocks) {
             TraceTimes seconds = sampler.times().of(block);
-            long last = plan.stepOf(seconds.quantile(1));
-            for (long step = plan.stepOf(seconds.quantile(0)); step <= last; step++) {
-                long from = plan.startSecond() + step * plan.stepSeconds();
+            long last = spec.stepOf(seconds.quantile(1));
+            for (long step = spec.stepOf(seconds.quantile(0)); step <= last; step++) {
+                long from = spec.startSecond() + step * spec.stepSeconds();
                 long to =
-                        step == plan.steps() - 1 ? plan.endSecond() : from + plan.stepSeconds() - 1;
+                        step == spec.steps() - 1 ? spec.endSecond() : from + spec.stepSeconds() - 1;
                 double traces = SourceSizes.tracesOf(block) * seconds.shareIn(from, to);
                 byStep.merge((int) step, traces / own, Double::sum);
             }

@@ -44,7 +44,7 @@ final class BlockSampler {
     /** The errors of a block with fewer of its traces in the range most likely lie outside. */
     private static final double MIN_SHARE_FOR_ERRORS = 0.05;
 
-    private final ReadWindow extent;
+    private final ReadWindow window;
     private final SourceTimes times;
     private final List<SourceSlice> sources;
 
@@ -71,12 +71,12 @@ final class BlockSampler {
      * @param all the blocks in the range that may match the filter
      */
     BlockSampler(
-            ReadWindow extent,
+            ReadWindow window,
             List<SourceSlice> sources,
             List<SourceSlice> all,
             SourceStatistics statistics)
             throws MissingStatistics {
-        this.extent = extent;
+        this.window = window;
         ErrorsByBlock errorsOfAll = statistics.errorsOf(all);
         times = statistics.timesOf(all);
         this.sources = byTime(sources);
@@ -103,7 +103,7 @@ final class BlockSampler {
     }
 
     private double shareOf(SourceSlice block) {
-        return times.of(block).shareIn(extent.startSecond(), extent.endSecond());
+        return times.of(block).shareIn(window.startSecond(), window.endSecond());
     }
 
     private List<SourceSlice> byTime(List<SourceSlice> some) {
@@ -117,7 +117,7 @@ final class BlockSampler {
     }
 
     ReadWindow window() {
-        return extent;
+        return window;
     }
 
     SourceTimes times() {
@@ -325,7 +325,7 @@ final class BlockSampler {
             if (!counted.contains(source.id())) {
                 continue;
             }
-            var reach = SourceSizes.secondsOf(source, extent.reachSeconds());
+            var reach = SourceSizes.secondsOf(source, window.reachSeconds());
             for (int direction : List.of(-1, 1)) {
                 int next = at + direction;
                 while (next >= 0

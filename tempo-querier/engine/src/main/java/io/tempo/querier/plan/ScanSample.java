@@ -112,7 +112,7 @@ public final class ScanSample implements Coverage {
     }
 
     /**
-     * Returns the selected blocks and those with the worst bursts of errors, until they have so
+     * Returns the selected blocks and those with the worst bursts of errors, until they have this
      * many traces.
      */
     private static Set<UUID> blocksToReadWhole(

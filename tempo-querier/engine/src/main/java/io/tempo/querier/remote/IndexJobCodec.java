@@ -55,7 +55,7 @@ final class IndexJobCodec {
                                     .setOfSpanStarts(
                                             match.window().overlap()
                                                     == IndexSearch.Overlap.SPAN_STARTS)
-                                    .setCondition(IndexPredicateCodec.encode(match.condition()))
+                                    .setCondition(IndexPredicateCodec.encode(match.predicate()))
                                     .setFindsStripes(match.findsStripes())
                                     .setFindsDurations(match.findsDurations()));
             case IndexQuery.Rollups rollups ->
@@ -86,7 +86,7 @@ final class IndexJobCodec {
                     message.setCounts(
                             IndexMessage.Counts.newBuilder()
                                     .setStored(encode(counts.stored()))
-                                    .setPlan(encode(counts.plan()))
+                                    .setPlan(encode(counts.spec()))
                                     .setFromSecond(counts.fromSecond())
                                     .setToSecond(counts.toSecond()));
             case SumsQuery.Routes routes ->
@@ -101,12 +101,12 @@ final class IndexJobCodec {
         };
     }
 
-    private static IndexMessage.Plan.Builder encode(CountSpec plan) {
+    private static IndexMessage.Plan.Builder encode(CountSpec spec) {
         return IndexMessage.Plan.newBuilder()
-                .setStartSecond(plan.startSecond())
-                .setEndSecond(plan.endSecond())
-                .setStepSeconds(plan.stepSeconds())
-                .addAllKinds(plan.kinds().stream().map(Enum::name).sorted().toList());
+                .setStartSecond(spec.startSecond())
+                .setEndSecond(spec.endSecond())
+                .setStepSeconds(spec.stepSeconds())
+                .addAllKinds(spec.kinds().stream().map(Enum::name).sorted().toList());
     }
 
     /**

@@ -22,13 +22,13 @@ final class IndexPredicateCodec {
     private IndexPredicateCodec() {}
 
     /** Encodes a condition. What is nested deeper than {@link #MAX_DEPTH} excludes nothing. */
-    static ConditionMessage encode(IndexPredicate condition) {
-        return encode(condition, 0);
+    static ConditionMessage encode(IndexPredicate predicate) {
+        return encode(predicate, 0);
     }
 
-    private static ConditionMessage encode(IndexPredicate condition, int depth) {
+    private static ConditionMessage encode(IndexPredicate predicate, int depth) {
         ConditionMessage.Builder message = ConditionMessage.newBuilder();
-        return (switch (condition) {
+        return (switch (predicate) {
                     case IndexPredicate.AllOf _, IndexPredicate.AnyOf _ when depth == MAX_DEPTH ->
                             message;
                     case IndexPredicate.AllOf all ->

@@ -188,7 +188,7 @@ final class IndexedQueriesTest {
     }
 
     @Test
-    void whatNoSpanHasNeedsNoBlock() throws Exception {
+    void searchForAnAbsentValueReadsNoBlock() throws Exception {
         try (IndexKit.Server server = FORTNIGHT.server()) {
             assertThat(search(server, "{ .nobody = 1 }")).isEmpty();
             assertThat(server.reads.take()).hasSize(1 + DAYS);
@@ -499,7 +499,7 @@ final class IndexedQueriesTest {
     }
 
     @Test
-    void withTooManyKeysTheNeedlesStillAnswer() throws Exception {
+    void withTooManyKeysTheValueIndexStillAnswers() throws Exception {
         IndexKit kit = new IndexKit();
         TestSpans out = new TestSpans();
         for (int span = 0; span < 6000; span++) {

@@ -115,7 +115,7 @@ final class LongRangeReadsTest {
     }
 
     @Test
-    void onlyASearchForTextSpreadsOutBeforeItsFirstScansCanHaveEnded() {
+    void onlyTextSearchAddsJobsBeforeItsFirstResults() {
         assertThat(patience("{ status = error }")).isEqualTo(RampUp.LONG_PATIENCE);
         assertThat(patience("{ words(`timeout`) }")).isEqualTo(RampUp.PATIENCE);
     }

@@ -31,7 +31,7 @@ final class RampUpTest {
     }
 
     @Test
-    void recentDataSaysLittleOfTheBucket() {
+    void resultsOfRecentDataDoNotPredictStoredBlocks() {
         ramp.merged(RECENT);
         ramp.merged(RECENT);
         assertThat(ramp.released()).isEqualTo(6);

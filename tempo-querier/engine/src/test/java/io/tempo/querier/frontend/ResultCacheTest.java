@@ -239,7 +239,7 @@ final class ResultCacheTest {
     }
 
     @Test
-    void resultsGoWithTheirBlocks() throws Exception {
+    void resultsAreEvictedWhenTheirBlocksAreDeleted() throws Exception {
         start(BLOCKS_SHARE_JOBS);
         kit.poll();
         search("{ }", 1000, START, END);

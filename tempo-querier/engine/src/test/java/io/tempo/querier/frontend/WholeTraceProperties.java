@@ -78,7 +78,8 @@ final class WholeTraceProperties {
 
     @Property(tries = 16, shrinking = ShrinkingMode.OFF)
     @FullSuite
-    void whereverThePartsAre(@ForAll long seed, @ForAll boolean inCluster) throws Exception {
+    void resultsDoNotDependOnWhereFragmentsAreStored(@ForAll long seed, @ForAll boolean inCluster)
+            throws Exception {
         Random random = new Random(seed);
         CutTraces data = new CutTraces(random);
         boolean repeats = random.nextInt(3) == 0;

@@ -20,7 +20,7 @@ class TraceOutlineTest {
     private static final int SPANS = 2_000;
 
     @Test
-    void takesLittleMoreThanItsSpansThoughTheyComeInParts() throws Exception {
+    void memoryOverheadIsSmallWhenSpansArriveInParts() throws Exception {
         TraceOutline outline = outline(0);
         outline.arrange(SPANS);
         long ofHalf = outline.memoryBytes();
@@ -32,7 +32,7 @@ class TraceOutlineTest {
     }
 
     @Test
-    void partsThatWentThroughAnotherProcessMakeTheWhole() throws Exception {
+    void serializedPartsCombineToTheWholeOutline() throws Exception {
         TraceOutline whole = outline(0);
         whole.add(outline(1));
         whole.add(outline(0)); // once more

@@ -67,8 +67,8 @@ final class FactWireTest {
         return ((FactTask) job.task()).question();
     }
 
-    private static JobResult resultOf(FactResult rows) {
-        return new JobResult(new Answer.Rows(rows), JobWork.NONE);
+    private static JobResult resultOf(FactResult facts) {
+        return new JobResult(new Answer.Rows(facts), JobWork.NONE);
     }
 
     /** The order of a hash map's entries differs between processes, so the bytes are sorted. */
@@ -88,17 +88,17 @@ final class FactWireTest {
         assertThat(sorted(LegacyFacts.encodeFor(Set.of(), JobCodec.encode(job)).getRows()))
                 .isEqualTo(sorted(old.getRows()));
         if (queryOf(job) instanceof CountTraces count) {
-            assertThat(count.extent()).isEqualTo(new ReadWindow(1000, 1100, 60, 1, false));
+            assertThat(count.window()).isEqualTo(new ReadWindow(1000, 1100, 60, 1, false));
             assertThat(count.tests()).containsExactly("{ name = `charge` }", "{ status = error }");
         }
 
         JobResult ofOld =
                 AnswerCodec.decode(JobDone.newBuilder().setRows(bytes(result)).build(), job);
         JobResult sent = AnswerCodec.decode(AnswerCodec.encode(ofOld, job).build(), job);
-        FactResult rows = ((Answer.Rows) sent.answer()).rows();
-        assertThat(rows.list().rows()).isEqualTo(listed);
-        assertThat(rows.fragments().size()).isEqualTo(fragments);
-        assertThat(rows.errors().traces()).isEqualTo(withErrors);
+        FactResult facts = ((Answer.Rows) sent.answer()).rows();
+        assertThat(facts.list().rows()).isEqualTo(listed);
+        assertThat(facts.fragments().size()).isEqualTo(fragments);
+        assertThat(facts.errors().traces()).isEqualTo(withErrors);
 
         JobDone toOld =
                 new JobExecution(1 << 20).run(old, new PatientControl(), (_, _) -> sent).getDone();
@@ -119,10 +119,10 @@ final class FactWireTest {
 
         RowsMessages.Result answered =
                 FactResultCodec.encode(known, LegacyFacts.readResult(bytes(result)));
-        FactResult rows =
+        FactResult facts =
                 FactResultCodec.decode(
                         RowsMessages.Result.parseFrom(withUnknownFields(answered).toByteString()));
-        assertThat(sorted(LegacyFacts.writeResult(rows))).isEqualTo(sorted(bytes(result)));
+        assertThat(sorted(LegacyFacts.writeResult(facts))).isEqualTo(sorted(bytes(result)));
     }
 
     private static Message withUnknownFields(Message message) {

@@ -17,25 +17,25 @@ final class IndexPredicateCodecTest {
 
     /** Alternates between the two operators, since equal ones are flattened. */
     private static IndexPredicate nested(int levels, IndexPredicate innermost) {
-        IndexPredicate condition = innermost;
+        IndexPredicate predicate = innermost;
         for (int level = levels - 1; level >= 0; level--) {
-            List<IndexPredicate> operands = List.of(LEAF, condition);
-            condition =
+            List<IndexPredicate> operands = List.of(LEAF, predicate);
+            predicate =
                     level % 2 == 0
                             ? new IndexPredicate.AllOf(operands)
                             : new IndexPredicate.AnyOf(operands);
         }
-        return condition;
+        return predicate;
     }
 
-    private static IndexPredicate asReceived(IndexPredicate condition)
+    private static IndexPredicate asReceived(IndexPredicate predicate)
             throws InvalidProtocolBufferException {
         FrontendMessage.Builder sent = FrontendMessage.newBuilder();
         sent.getJobBuilder()
                 .getJobBuilder()
                 .getIndexBuilder()
                 .getMatchBuilder()
-                .setCondition(IndexPredicateCodec.encode(condition));
+                .setCondition(IndexPredicateCodec.encode(predicate));
         FrontendMessage received = FrontendMessage.parseFrom(sent.build().toByteString());
         return IndexPredicateCodec.decode(
                 received.getJob().getJob().getIndex().getMatch().getCondition());
@@ -43,9 +43,9 @@ final class IndexPredicateCodecTest {
 
     @Test
     void aConditionOfTheGreatestDepthArrivesWhole() throws Exception {
-        IndexPredicate condition = nested(IndexPredicateCodec.MAX_DEPTH, LEAF);
+        IndexPredicate predicate = nested(IndexPredicateCodec.MAX_DEPTH, LEAF);
 
-        assertThat(asReceived(condition)).isEqualTo(condition);
+        assertThat(asReceived(predicate)).isEqualTo(predicate);
     }
 
     @Test

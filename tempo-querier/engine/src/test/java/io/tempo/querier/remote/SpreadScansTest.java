@@ -182,7 +182,7 @@ class SpreadScansTest {
     }
 
     @Test
-    void aMemberWhoseStoreHangsIsGivenUp() throws Exception {
+    void memberWithAHangingStoreTimesOut() throws Exception {
         scan(SpreadScansTest::hang, other, Member.PROTOCOL, Duration.ofMillis(200));
 
         assertThat(scannedHere).isEqualTo(blocks);

@@ -34,7 +34,7 @@ public final class Wire {
         };
     }
 
-    /** As to version 0.8, which has its own encoding of rows, and ignores hash ranges. */
+    /** As to version 0.8, which has its own encoding of facts, and ignores hash ranges. */
     public static JobRunner toVersion08(JobRunner runner) {
         return (job, control) -> {
             JobMessage.Builder sent =

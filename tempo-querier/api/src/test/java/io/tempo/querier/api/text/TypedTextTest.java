@@ -106,7 +106,7 @@ final class TypedTextTest {
     }
 
     @Test
-    void saysWhatItDidNotTakeAsTyped() {
+    void reportsEachCorrectionOfTheInput() {
         assertThat(TypedText.of("tenant.id=5*", KNOWN).notes())
                 .singleElement()
                 .asString()

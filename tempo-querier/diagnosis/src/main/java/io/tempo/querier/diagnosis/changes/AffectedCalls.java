@@ -64,20 +64,18 @@ final class AffectedCalls {
      * selection's time range. That takes a scan, so it looks back less far on a busy server, and is
      * false for a long range.
      */
-    boolean areUsual(DiagnosisFilter selection) throws InterruptedException {
-        long step = selection.seconds();
-        long back = Math.min(USUAL_TIME, selection.startSeconds() / step) * step;
+    boolean areUsual(DiagnosisFilter filter) throws InterruptedException {
+        long step = filter.seconds();
+        long back = Math.min(USUAL_TIME, filter.startSeconds() / step) * step;
         while (back > 0
                 && session.isLong(
-                        selection.during(
-                                selection.startSeconds() - back, selection.endSeconds()))) {
+                        filter.during(filter.startSeconds() - back, filter.endSeconds()))) {
             back -= step;
         }
         if (back == 0) {
             return false;
         }
-        DiagnosisFilter time =
-                selection.during(selection.startSeconds() - back, selection.endSeconds());
+        DiagnosisFilter time = filter.during(filter.startSeconds() - back, filter.endSeconds());
         double[] hit = count(calls.bad(), time.axis(step));
         double[] all = count(calls.all(), time.axis(step));
         int now = hit.length - 1;

@@ -78,7 +78,7 @@ public record BadCalls(Operation operation, long limitMicros) {
             throws InterruptedException {
         ExamplePaths paths = new ExamplePaths();
         paths.add(
-                population.session().trace(TraceId.fromHex(span.traceID()), population.selection()),
+                population.session().trace(TraceId.fromHex(span.traceID()), population.filter()),
                 span.spanID());
         if (paths.fields().isEmpty()) {
             return List.of();
@@ -92,7 +92,7 @@ public record BadCalls(Operation operation, long limitMicros) {
                                 LongStream.of(operation.hash()),
                                 SAMPLE_SIZE)
                         : calls;
-        DiagnosisFilter time = population.selection().everything();
+        DiagnosisFilter time = population.filter().everything();
         return FieldShares.distinctive(
                         paths.fields(),
                         hit.search(time.spans("{ " + bad() + " }", paths.select()), 1),

@@ -118,7 +118,7 @@ final class CallTree {
         List<String> addresses =
                 own.stream()
                         .flatMap(CallNode::allVisits)
-                        .map(visit -> atAnyAddress(callOf(visit.calls())).peer())
+                        .map(calls -> atAnyAddress(callOf(calls.calls())).peer())
                         .distinct()
                         .toList();
         String unanswered = "{ " + spans + " && " + CallTarget.unanswered(addresses) + " }";
@@ -229,6 +229,6 @@ final class CallTree {
 
     private static double typicalStart(CallNode node) {
         CallNode.Side side = node.requests(BASELINE) > 0 ? BASELINE : CURRENT;
-        return ReportNumbers.median(node.values(side, visit -> visit.calls().getOffsetNanos()));
+        return ReportNumbers.median(node.values(side, calls -> calls.calls().getOffsetNanos()));
     }
 }

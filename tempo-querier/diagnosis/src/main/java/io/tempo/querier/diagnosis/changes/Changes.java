@@ -37,9 +37,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Finds what changed between the current traces and a baseline. It samples both selections, merges
- * the samples into a {@link CallTree}, and ranks the {@link Differences} in that tree. Not
- * thread-safe.
+ * Finds what changed between the current traces and a baseline. It samples both filters, merges the
+ * samples into a {@link CallTree}, and ranks the {@link Differences} in that tree. Not thread-safe.
  */
 public final class Changes {
 
@@ -71,8 +70,8 @@ public final class Changes {
     private final ExampleSpans examples = new ExampleSpans();
 
     /**
-     * Counts, samples and compares two selections. See {@link ComparedSamples} for traces that are
-     * in both.
+     * Counts, samples and compares two filters. See {@link ComparedSamples} for traces that are in
+     * both.
      */
     public static Changes between(
             DiagnosisSession session, DiagnosisFilter current, DiagnosisFilter baseline)
@@ -317,7 +316,7 @@ public final class Changes {
     }
 
     private static ChangeReport.Side side(SampledRequests traffic) {
-        DiagnosisFilter selection = traffic.population().selection();
+        DiagnosisFilter filter = traffic.population().filter();
         Collection<WeightedTrace> traces = traffic.traces();
         ToDoubleFunction<WeightedTrace> millis =
                 one -> ReportNumbers.millis(one.details().request().getDurationNanos());
@@ -328,9 +327,9 @@ public final class Changes {
                         .sorted(Comparator.comparingLong(TraceMatch::durationNanos))
                         .toList();
         return new ChangeReport.Side(
-                selection.query(),
-                selection.startSeconds() * 1000,
-                selection.endSeconds() * 1000,
+                filter.query(),
+                filter.startSeconds() * 1000,
+                filter.endSeconds() * 1000,
                 traffic.size(),
                 traffic.storedTraces(),
                 traffic.failedShare(),

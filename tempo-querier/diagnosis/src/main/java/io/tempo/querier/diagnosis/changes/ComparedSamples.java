@@ -76,10 +76,10 @@ record ComparedSamples(
     }
 
     DiagnosisFilter current() {
-        return now.population().selection();
+        return now.population().filter();
     }
 
     DiagnosisFilter baseline() {
-        return before.population().selection();
+        return before.population().filter();
     }
 }

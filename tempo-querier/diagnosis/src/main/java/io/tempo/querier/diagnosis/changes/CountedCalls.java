@@ -80,7 +80,7 @@ final class CountedCalls {
         // every trace.
         areComparable =
                 (currentSide.size().sampled() || baselineSide.size().sampled())
-                        && !current.selection().overlaps(baseline.selection());
+                        && !current.filter().overlaps(baseline.filter());
         now = areComparable ? new OperationCounts(current) : null;
         before = areComparable ? new OperationCounts(baseline) : null;
     }

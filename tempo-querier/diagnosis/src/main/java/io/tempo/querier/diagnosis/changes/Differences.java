@@ -146,7 +146,7 @@ final class Differences {
     private static boolean explainsTimeouts(Difference slower, Difference errors) {
         return slower.kind() == Kind.SLOWER
                 && errors.kind() == Kind.ERRORS
-                && errors.example().filter(visit -> visit.calls().getTimedOut()).isPresent()
+                && errors.example().filter(calls -> calls.calls().getTimedOut()).isPresent()
                 && slower.nodes().stream()
                         .anyMatch(node -> errors.nodes().stream().anyMatch(node::isBelow));
     }

@@ -45,11 +45,11 @@ final class ErrorChange {
         boolean more = shares.areMore();
         List<NodeCalls> changed =
                 ErrorShares.visits(nodes, CURRENT)
-                        .filter(visit -> visit.isOrigin() == more)
-                        .filter(visit -> !shares.harm() || visit.mayHarm() == more)
+                        .filter(calls -> calls.isOrigin() == more)
+                        .filter(calls -> !shares.harm() || calls.mayHarm() == more)
                         .toList();
         // If an operation both refuses and fails requests, take the example from the failures.
-        List<NodeCalls> unrefused = changed.stream().filter(visit -> !isRefused(visit)).toList();
+        List<NodeCalls> unrefused = changed.stream().filter(calls -> !isRefused(calls)).toList();
         int refused = changed.size() - unrefused.size();
         boolean hasBoth =
                 more && Math.min(unrefused.size(), refused) >= RankSumStatistic.MIN_EVENTS;
@@ -79,8 +79,8 @@ final class ErrorChange {
                 example);
     }
 
-    private static boolean isRefused(NodeCalls visit) {
-        return visit.isCause() && visit.request().outcome() == Outcome.REFUSED;
+    private static boolean isRefused(NodeCalls calls) {
+        return calls.isCause() && calls.request().outcome() == Outcome.REFUSED;
     }
 
     private static String verb(NodeCalls error) {

@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Reads the full ids of the spans that findings show as examples, because the span summaries in a
+ * Reads the full ids of the spans that findings show as examples, because the span facts in a
  * block's index hold only shortened ids.
  */
 final class ExampleSpans {
@@ -30,7 +30,7 @@ final class ExampleSpans {
      * error began are skipped, since they already have a full id.
      */
     void read(FilteredTraces population, List<NodeCalls> visits) throws InterruptedException {
-        List<NodeCalls> unknown = visits.stream().filter(visit -> !visit.isOrigin()).toList();
+        List<NodeCalls> unknown = visits.stream().filter(calls -> !calls.isOrigin()).toList();
         if (unknown.isEmpty()) {
             return;
         }
@@ -44,15 +44,15 @@ final class ExampleSpans {
                         .stream()
                         .map(SourceSlice::id)
                         .collect(Collectors.toSet());
-        ReadWindow extent = population.choice().extent();
+        ReadWindow window = population.choice().window();
         queries.facts()
                 .ask(
                         new FindSpanIds(
-                                extent,
+                                window,
                                 HashIndex.of(
-                                        unknown.stream().mapToLong(visit -> visit.request().key())),
+                                        unknown.stream().mapToLong(calls -> calls.request().key())),
                                 HashIndex.of(unknown.stream().mapToLong(ExampleSpans::keyOf))),
-                        population.readPlan().rowGroups(extent, true).stream()
+                        population.readPlan().rowGroups(window, true).stream()
                                 .filter(scope -> sources.contains(scope.id()))
                                 .toList(),
                         (_, answer) -> {
@@ -65,22 +65,22 @@ final class ExampleSpans {
                         });
     }
 
-    private static long keyOf(NodeCalls visit) {
-        return OrphanSpans.keyOf(visit.request().key(), (int) visit.calls().getSpanID());
+    private static long keyOf(NodeCalls calls) {
+        return OrphanSpans.keyOf(calls.request().key(), (int) calls.calls().getSpanID());
     }
 
     /**
      * Returns the trace id and span id for a {@link NodeCalls} that was passed to {@link #read};
      * empty if its block could not be read.
      */
-    Optional<ChangeReport.Example> of(NodeCalls visit) {
+    Optional<ChangeReport.Example> of(NodeCalls calls) {
         return Optional.ofNullable(
-                        visit.isOrigin()
-                                ? Long.valueOf(visit.calls().getSpanID())
-                                : ids.get(keyOf(visit)))
+                        calls.isOrigin()
+                                ? Long.valueOf(calls.calls().getSpanID())
+                                : ids.get(keyOf(calls)))
                 .map(
                         id ->
                                 new ChangeReport.Example(
-                                        visit.trace().toHex(), HexFormat.of().toHexDigits(id)));
+                                        calls.trace().toHex(), HexFormat.of().toHexDigits(id)));
     }
 }

@@ -162,7 +162,7 @@ public record OperationValues(
         int limit = AttributeSampler.isLarge(side) ? TRACES_OF_LARGE_RANGE : TRACES;
         AttributeSampler.Picked traces =
                 AttributeSampler.ofSpans(side).withAny(List.of(entry), limit);
-        boolean overlaps = other != null && other.selection().overlaps(side.selection());
+        boolean overlaps = other != null && other.filter().overlaps(side.filter());
         return (overlaps ? traces.without(other) : traces).traces();
     }
 
@@ -175,7 +175,7 @@ public record OperationValues(
         String query =
                 "%s | compare(%s, %d)"
                         .formatted(filterOf(pair), filterOf(pair.subList(0, 1)), MAX_VALUES);
-        var answer = side.session().metrics(query, side.selection().instant(), traces);
+        var answer = side.session().metrics(query, side.filter().instant(), traces);
         warnings.addAll(answer.warnings());
         return answer.series();
     }

@@ -85,9 +85,9 @@ final class SampledRequests {
                 .countTable()
                 .of(CountKey.Kind.REQUEST)
                 .forEach(
-                        (stratum, tally) ->
-                                counts[stratum.outcome() == Outcome.FAILED ? 1 : 0] +=
-                                        stratum.adjustedCount() * (double) tally.count());
+                        (key, histogram) ->
+                                counts[key.outcome() == Outcome.FAILED ? 1 : 0] +=
+                                        key.adjustedCount() * (double) histogram.count());
         // The count of requests can be zero although traces were sampled: a long job belongs to the
         // sample by its end, but to the requests by its start.
         return counts[0] + counts[1] == 0 ? drawnFailures() : counts[1] / (counts[0] + counts[1]);
@@ -142,7 +142,7 @@ final class SampledRequests {
     SampledRequests without(SampledRequests other) throws InterruptedException {
         Set<Long> theirs =
                 other.all.stream().map(WeightedTrace::key).collect(toCollection(HashSet::new));
-        if (population.selection().overlaps(other.population.selection())) {
+        if (population.filter().overlaps(other.population.filter())) {
             theirs.addAll(
                     new AttributeSampler(other.population)
                             .among(all.stream().mapToLong(WeightedTrace::key)));

@@ -28,8 +28,8 @@ final class TimeChange {
         /** The time from the end of a producer's span to the start of its consumer's span. */
         QUEUED;
 
-        double of(NodeCalls visit) {
-            return this == SELF ? visit.selfMillisPerCall() : visit.queuedMillisPerCall();
+        double of(NodeCalls calls) {
+            return this == SELF ? calls.selfMillisPerCall() : calls.queuedMillisPerCall();
         }
     }
 

@@ -198,7 +198,7 @@ final class ErrorGroup {
      * @param services maps the full name of a service to the name that is shown
      */
     ErrorReport.Group describe(
-            DiagnosisFilter selection,
+            DiagnosisFilter filter,
             UnaryOperator<String> services,
             List<Long> counts,
             String trend) {
@@ -209,8 +209,8 @@ final class ErrorGroup {
         var peers = mostFrequent(ErrorTally.Field.SPAN, span -> span.get(2));
         String peer = peers.size() == 1 ? peers.getFirst().getKey() : key.peer();
         var owners = mostFrequent(ErrorTally.Field.SPAN, List::getFirst);
-        long first = 1000 * selection.startSeconds();
-        long last = 1000 * selection.endSeconds() + 999;
+        long first = 1000 * filter.startSeconds();
+        long last = 1000 * filter.endSeconds() + 999;
         return new ErrorReport.Group(
                 key.id(),
                 owners.size() == 1 ? services.apply(owners.getFirst().getKey()) : "",
@@ -235,7 +235,7 @@ final class ErrorGroup {
                 counts,
                 Math.clamp(tally.firstEndMillis(), first, last),
                 Math.clamp(tally.lastEndMillis(), first, last),
-                selection.spans(filter()).query(),
+                filter.spans(filter()).query(),
                 roots().stream()
                         .limit(MAX_ROOTS)
                         .map(

@@ -30,7 +30,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Groups the errors in a selection of traces by where and how they began, for the error report. Not
+ * Groups the errors in a filter of traces by where and how they began, for the error report. Not
  * thread-safe.
  */
 public final class ErrorGroups {
@@ -74,13 +74,13 @@ public final class ErrorGroups {
     }
 
     /**
-     * Returns the error groups of a selection, counted in steps of {@code stepSeconds}. Each group
-     * has a trend from comparing it with the time before.
+     * Returns the error groups of a filter, counted in steps of {@code stepSeconds}. Each group has
+     * a trend from comparing it with the time before.
      */
     public static ErrorReport report(
-            DiagnosisSession session, DiagnosisFilter selection, long stepSeconds)
+            DiagnosisSession session, DiagnosisFilter filter, long stepSeconds)
             throws InterruptedException {
-        return new ErrorGroups(FilteredTraces.of(session, selection, stepSeconds, Kind.ERROR), true)
+        return new ErrorGroups(FilteredTraces.of(session, filter, stepSeconds, Kind.ERROR), true)
                 .report();
     }
 
@@ -95,9 +95,9 @@ public final class ErrorGroups {
     }
 
     private ErrorReport.Group describe(ErrorGroup group) {
-        double[] counts = group.tally().requestsBySteps((int) population.plan().steps());
+        double[] counts = group.tally().requestsBySteps((int) population.spec().steps());
         return group.describe(
-                population.selection(),
+                population.filter(),
                 services,
                 Arrays.stream(counts).mapToObj(Math::round).toList(),
                 timeline.trendOf(group));
@@ -108,9 +108,9 @@ public final class ErrorGroups {
      * group.
      */
     public static Optional<ErrorImpact> impact(
-            DiagnosisSession session, DiagnosisFilter selection, long stepSeconds, String id)
+            DiagnosisSession session, DiagnosisFilter filter, long stepSeconds, String id)
             throws InterruptedException {
-        FilteredTraces population = FilteredTraces.of(session, selection, stepSeconds, Kind.ERROR);
+        FilteredTraces population = FilteredTraces.of(session, filter, stepSeconds, Kind.ERROR);
         ErrorGroups all = new ErrorGroups(population, true);
         for (ErrorGroup group : all.groups) {
             if (group.key().id().equals(id)) {
@@ -194,8 +194,8 @@ public final class ErrorGroups {
                 Math.round(incompleteRequests),
                 total.isEstimate(),
                 new SampleSize(examined, total.rounded(), total.rounded() > examined),
-                population.selection().startSeconds() * 1000,
-                population.plan().stepSeconds() * 1000,
+                population.filter().startSeconds() * 1000,
+                population.spec().stepSeconds() * 1000,
                 described,
                 groups.size() - described.size(),
                 Stream.concat(

@@ -67,14 +67,14 @@ final class ErrorTimeline {
     ErrorTimeline(FilteredTraces population, boolean withTrends) throws InterruptedException {
         this.withTrends = withTrends;
         errors = population.errors();
-        DiagnosisFilter before = population.selection().before(population.selection().seconds());
+        DiagnosisFilter before = population.filter().before(population.filter().seconds());
         CountSpec ofBefore = before.plan(before.seconds(), Kind.TRACE, Kind.ERROR);
         boolean isSampled =
-                population.readPlan().samplesBlocks() && !population.selection().isEverything();
+                population.readPlan().samplesBlocks() && !population.filter().isEverything();
         CountSpec ofRange =
                 isSampled
-                        ? population.plan().of(Kind.TRACE, Kind.ERROR)
-                        : population.plan().of(Kind.TRACE);
+                        ? population.spec().of(Kind.TRACE, Kind.ERROR)
+                        : population.spec().of(Kind.TRACE);
         CountTable earlier =
                 withTrends ? population.session().sums(ofBefore) : new CountTable(ofBefore);
         CountTable inRange =

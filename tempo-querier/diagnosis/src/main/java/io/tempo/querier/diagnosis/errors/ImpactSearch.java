@@ -43,7 +43,7 @@ final class ImpactSearch {
         LongStream errors = group.members().stream().mapToLong(ListMatchingTraces::hashOf);
         AttributeSampler.Picked failing =
                 new AttributeSampler(population).pick(ListMatchingTraces.Test.ERROR, errors, size);
-        List<WeightedTrace> hit = scaled(paths.search(failing, population.selection()));
+        List<WeightedTrace> hit = scaled(paths.search(failing, population.filter()));
         // Take the other requests from all traces, since the filter often selects only failed
         // requests.
         List<Operation> roots =
@@ -53,7 +53,7 @@ final class ImpactSearch {
                         new AttributeSampler(population.everything())
                                 .without(group.members())
                                 .withAny(roots, size),
-                        population.selection());
+                        population.filter());
         List<ErrorImpact.Field> fields = FieldShares.compare(paths.fields(), hit, others);
         fields.sort(Comparator.comparing(field -> !field.distinctive()));
         SampleSize sample =
@@ -95,7 +95,7 @@ final class ImpactSearch {
         for (ErrorTally.Example example :
                 Stream.concat(firsts.stream(), rest.stream()).limit(EXAMPLES).toList()) {
             paths.add(
-                    population.session().trace(example.trace(), population.selection()),
+                    population.session().trace(example.trace(), population.filter()),
                     HexFormat.of().toHexDigits(example.spanId()));
         }
         return paths;

@@ -113,7 +113,7 @@ record DelayDescriber(DetectedIncident detected, FilteredTraces population, Inci
                 isSpanSlow ? condition + " && duration > " + (long) slowMillis + "ms" : condition;
         return new Findings.Spans(
                 span.operation(),
-                population.selection().spans("{ " + condition + " }").query(),
+                population.filter().spans("{ " + condition + " }").query(),
                 "{ " + affected + " }",
                 span.example(),
                 shared);

@@ -33,7 +33,7 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
     /** An error rate from which requests are failing, however long that has been so. */
     private static final double MOST = 0.5;
 
-    /** So many requests without the fault, after its last affected one, count as a recovery. */
+    /** This many requests without the fault, after its last affected one, count as a recovery. */
     private static final int RECOVERY_REQUESTS = 5;
 
     /**

@@ -68,7 +68,7 @@ final class ErrorDescriber {
         double detectedRequests =
                 cause.extraRequests() / Math.max(1, cause.inside().bad().meanCalls());
         if (requests == 0
-                || (population.selection().isEverything()
+                || (population.filter().isEverything()
                         && !detected.isOngoing()
                         && requests < CONFIRMED_SHARE * detectedRequests)) {
             return Optional.empty();
@@ -183,7 +183,7 @@ final class ErrorDescriber {
                         .filter(group -> isOf(group, anomaly.subject()))
                         .mapToLong(ErrorReport.Group::requests)
                         .sum();
-        DiagnosisFilter time = population.selection();
+        DiagnosisFilter time = population.filter();
         if (confirmed == 0
                 || groupIds.contains(anomaly.subject().error())
                 || !time.isEverything()) {

@@ -95,7 +95,7 @@ public final class Incidents {
                     .thenComparing(WORST_FIRST);
 
     private final DiagnosisSession session;
-    private final DiagnosisFilter selection;
+    private final DiagnosisFilter filter;
 
     /** See {@link #findQuickly}. */
     private final boolean isQuick;
@@ -142,32 +142,30 @@ public final class Incidents {
         MASKED_MESSAGE
     }
 
-    private Incidents(DiagnosisSession session, DiagnosisFilter selection)
+    private Incidents(DiagnosisSession session, DiagnosisFilter filter)
             throws InterruptedException {
-        this(session, selection, false);
+        this(session, filter, false);
     }
 
-    private Incidents(DiagnosisSession session, DiagnosisFilter selection, boolean isQuick)
+    private Incidents(DiagnosisSession session, DiagnosisFilter filter, boolean isQuick)
             throws InterruptedException {
         this.isQuick = isQuick;
         this.session = session;
-        this.selection = selection;
-        int step = TimeGrid.stepFor(selection.seconds());
-        isLong = step > RouteSeries.STEP_SECONDS && session.isLong(selection);
+        this.filter = filter;
+        int step = TimeGrid.stepFor(filter.seconds());
+        isLong = step > RouteSeries.STEP_SECONDS && session.isLong(filter);
         rangeEnd =
                 Math.clamp(
-                        session.now().getEpochSecond(),
-                        selection.startSeconds(),
-                        selection.endSeconds());
+                        session.now().getEpochSecond(), filter.startSeconds(), filter.endSeconds());
         stepSeconds = isLong ? fittingStep(TimeGrid.summedStepFor(step)) : step;
         isLarge =
                 session.isLong(
-                        selection.during(
-                                Math.max(0, selection.startSeconds() - TimeGrid.DAY_SECONDS),
-                                selection.endSeconds()));
+                        filter.during(
+                                Math.max(0, filter.startSeconds() - TimeGrid.DAY_SECONDS),
+                                filter.endSeconds()));
         reader = new SeriesReader(session, stepSeconds, rangeEnd);
         findInAllTraces();
-        if (!selection.isEverything()) {
+        if (!filter.isEverything()) {
             findInFilteredTraces();
         }
     }
@@ -187,21 +185,21 @@ public final class Incidents {
         double cells =
                 (double) probe.sum().cellCount()
                         / (double) probed
-                        * ((double) selection.seconds() / step + 2 * TimeGrid.USUAL);
+                        * ((double) filter.seconds() / step + 2 * TimeGrid.USUAL);
         int factor =
                 (int) Math.clamp(Math.ceil(cells / (double) probe.capacity()), 1, MAX_LENGTHENING);
         return step * factor;
     }
 
     /**
-     * Returns the incidents that overlap the selection's time range and affected a request that its
+     * Returns the incidents that overlap the filter's time range and affected a request that its
      * filter selects.
      */
     public static IncidentReport find(
-            DiagnosisSession session, DiagnosisFilter selection, Set<Detail> details)
+            DiagnosisSession session, DiagnosisFilter filter, Set<Detail> details)
             throws InterruptedException {
-        Incidents all = new Incidents(session, selection);
-        return all.report(all.rated(one -> one.isIn(selection)), details);
+        Incidents all = new Incidents(session, filter);
+        return all.report(all.rated(one -> one.isIn(filter)), details);
     }
 
     /**
@@ -210,10 +208,10 @@ public final class Incidents {
      * broad filter are searched in a sample, which the report says in a warning.
      */
     public static IncidentReport findQuickly(
-            DiagnosisSession session, DiagnosisFilter selection, Set<Detail> details)
+            DiagnosisSession session, DiagnosisFilter filter, Set<Detail> details)
             throws InterruptedException {
-        Incidents all = new Incidents(session, selection, true);
-        return all.report(all.rated(one -> one.isIn(selection)), details);
+        Incidents all = new Incidents(session, filter, true);
+        return all.report(all.rated(one -> one.isIn(filter)), details);
     }
 
     /**
@@ -265,17 +263,17 @@ public final class Incidents {
     }
 
     /**
-     * Returns the state of each fault that shows in the selection's time range, or that has had no
+     * Returns the state of each fault that shows in the filter's time range, or that has had no
      * requests since it last showed. The worst come first.
      *
      * @param described only faults with at least this severity are described, with masked messages
      */
     public static List<FaultState> states(
-            DiagnosisSession session, DiagnosisFilter selection, Severity described)
+            DiagnosisSession session, DiagnosisFilter filter, Severity described)
             throws InterruptedException {
-        Incidents all = new Incidents(session, selection);
+        Incidents all = new Incidents(session, filter);
         List<RatedIncident> found =
-                new ArrayList<>(all.rated(one -> one.isIn(selection) || !one.hasRecovered()));
+                new ArrayList<>(all.rated(one -> one.isIn(filter) || !one.hasRecovered()));
         found.sort(WORST_FIRST);
         List<RatedIncident> wanted =
                 found.stream().filter(one -> one.severity().isAtLeast(described)).toList();
@@ -311,8 +309,7 @@ public final class Incidents {
                 detections.addAll(DetectedIncident.in(one, skipped, arrived, rangeEnd));
             }
             if (horizon >= now - SeriesReader.RECENT_SECONDS
-                    || detections.stream()
-                            .noneMatch(one -> one.isIn(selection) && one.isCutOff())) {
+                    || detections.stream().noneMatch(one -> one.isIn(filter) && one.isCutOff())) {
                 break;
             }
         }
@@ -331,7 +328,7 @@ public final class Incidents {
     }
 
     private TimeGrid gridUpTo(long horizon) {
-        return TimeGrid.lookingBack(selection.startSeconds(), horizon, stepSeconds);
+        return TimeGrid.lookingBack(filter.startSeconds(), horizon, stepSeconds);
     }
 
     /**
@@ -339,17 +336,17 @@ public final class Incidents {
      * traces.
      */
     private void findInFilteredTraces() throws InterruptedException {
-        long start = selection.startSeconds();
+        long start = filter.startSeconds();
         long wholeBack = start - gridUpTo(start).fineSecond();
         long back = wholeBack;
-        while (back > Math.min(selection.seconds(), (long) TimeGrid.USUAL * stepSeconds)
-                && session.tracesIn(selection.during(start - back, start))
+        while (back > Math.min(filter.seconds(), (long) TimeGrid.USUAL * stepSeconds)
+                && session.tracesIn(filter.during(start - back, start))
                         > ReadBudget.LOOK_BACK_TRACES) {
             back /= 2;
         }
         long end =
                 horizonAfter(back == wholeBack ? (long) STEPS_AFTER.getFirst() * stepSeconds : 0);
-        DiagnosisFilter time = selection.during(start - back, end);
+        DiagnosisFilter time = filter.during(start - back, end);
         FilteredTraces population = FilteredTraces.of(session, time, time.seconds());
         if (population.readPlan().samplesBlocks() || reader.isOverfull()) {
             // The series of a sample of blocks have gaps, in which nothing can be detected.
@@ -387,7 +384,7 @@ public final class Incidents {
                 .isPresent()) {
             return Optional.empty();
         }
-        ReadWindow all = filtered.choice().extent();
+        ReadWindow all = filtered.choice().window();
         ReadWindow sample =
                 all.sampledAt(session.budget().sampleTraces() / filtered.unsplitTraces());
         if (sample.equals(all)) {
@@ -418,7 +415,7 @@ public final class Incidents {
 
     /** Returns whether {@link #filtered} has the filter's traces from the start of an incident. */
     private boolean isFiltered(DetectedIncident detected) {
-        return filtered != null && detected.start() >= filtered.selection().startSeconds();
+        return filtered != null && detected.start() >= filtered.filter().startSeconds();
     }
 
     /**
@@ -438,8 +435,7 @@ public final class Incidents {
             return true;
         }
         DiagnosisFilter before =
-                selection
-                        .during(detected.start(), detected.start())
+                filter.during(detected.start(), detected.start())
                         .before((long) TimeGrid.SLICE * stepSeconds);
 
         FilteredTraces sample =
@@ -540,19 +536,19 @@ public final class Incidents {
     private Optional<Incident> describe(RatedIncident rated, SampleLimit limit, Set<Detail> details)
             throws InterruptedException {
         DetectedIncident one = rated.detected();
-        if (!selection.isEverything() && !isFiltered(one) && !mayConcernFilter(one)) {
+        if (!filter.isEverything() && !isFiltered(one) && !mayConcernFilter(one)) {
             return Optional.empty();
         }
         Comparison times =
                 one.isFailing() ? null : ComparedTimes.of(one, detections, this::isTooLong);
         Optional<Incident> incident =
-                new IncidentDescriber(rated, populationOf(one, selection, limit), details)
+                new IncidentDescriber(rated, populationOf(one, filter, limit), details)
                         .incident(times);
         if (incident.isEmpty() && silencing.contains(one)) {
             // A service that is down has no spans in the requests that fail because of it, so the
             // filter misses them. Use all traces instead.
             return new IncidentDescriber(
-                            rated, populationOf(one, selection.everything(), limit), details)
+                            rated, populationOf(one, filter.everything(), limit), details)
                     .incident(times);
         }
         return incident;
@@ -563,10 +559,9 @@ public final class Incidents {
      * of them, and of a long range only some blocks are read anyway.
      */
     private boolean isTooLong(long start, long end) throws InterruptedException {
-        return selection.isEverything()
+        return filter.isEverything()
                 && !isLong
-                && session.tracesIn(selection.during(start, end))
-                        > session.budget().baselineTraces();
+                && session.tracesIn(filter.during(start, end)) > session.budget().baselineTraces();
     }
 
     /**
@@ -577,13 +572,13 @@ public final class Incidents {
     private Optional<FilteredTraces> pageFor(
             DetectedIncident detected, SampleLimit limit, long start) throws InterruptedException {
         if (!isQuick
-                || !selection.isEverything()
+                || !filter.isEverything()
                 || !detected.isOngoing()
                 || limit.isForced()
-                || start < selection.startSeconds()) {
+                || start < filter.startSeconds()) {
             return Optional.empty();
         }
-        return FilteredTraces.ofPage(session, selection);
+        return FilteredTraces.ofPage(session, filter);
     }
 
     /**
@@ -596,7 +591,7 @@ public final class Incidents {
             throws InterruptedException {
         long start =
                 detected.isFailing() && detected.isOngoing()
-                        ? Math.max(detected.start(), selection.startSeconds())
+                        ? Math.max(detected.start(), filter.startSeconds())
                         : detected.start();
         DiagnosisFilter time =
                 traces.during(
@@ -622,8 +617,8 @@ public final class Incidents {
 
     private ChangeReport compare(Comparison times, DetectedIncident detected, int incidents)
             throws InterruptedException {
-        DiagnosisFilter current = selection.during(times.start(), times.end());
-        DiagnosisFilter baseline = selection.during(times.baselineStart(), times.baselineEnd());
+        DiagnosisFilter current = filter.during(times.start(), times.end());
+        DiagnosisFilter baseline = filter.during(times.baselineStart(), times.baselineEnd());
         SampleLimit limit = limitOf(detected, incidents);
         Optional<FilteredTraces> all =
                 isFiltered(detected)

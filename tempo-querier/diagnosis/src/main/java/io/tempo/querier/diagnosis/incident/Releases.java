@@ -59,7 +59,9 @@ final class Releases {
                 .flatMap(one -> ifNew(one, anomaly, series));
     }
 
-    /** Returns the first step that begins at least so many fine steps after an anomaly's start. */
+    /**
+     * Returns the first step that begins at least this many fine steps after an anomaly's start.
+     */
     private static int after(Anomaly anomaly, int fineSteps) {
         TimeGrid grid = anomaly.period().grid();
         return grid.stepOf(

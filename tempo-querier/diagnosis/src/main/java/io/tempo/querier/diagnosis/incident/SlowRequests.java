@@ -53,7 +53,7 @@ public final class SlowRequests {
     private final Map<Operation, Double> roots = new HashMap<>();
     private final Map<Operation, Spans> operations = new HashMap<>();
     private final LongSummaryStatistics seconds = new LongSummaryStatistics();
-    private ReadWindow extent;
+    private ReadWindow window;
     private boolean isExact = true;
     private double weightedTraces;
 
@@ -114,7 +114,7 @@ public final class SlowRequests {
             FilteredTraces population, Map<SeriesKey, Integer> slowBuckets, double expected)
             throws InterruptedException {
         SlowRequests slow = new SlowRequests(population.session());
-        DiagnosisFilter time = population.selection();
+        DiagnosisFilter time = population.filter();
         SelectedTraces all =
                 time.isEverything()
                         ? SelectedTraces.ofAll(time.window(), KeyBloomFilter.NONE)
@@ -124,11 +124,11 @@ public final class SlowRequests {
                 time.isEverything() && stored > 2 * ReadBudget.SLOW_REQUEST_TRACES
                         ? ReadBudget.UNFILTERED_SLOW_REQUEST_TRACES
                         : ReadBudget.SLOW_REQUEST_TRACES;
-        slow.extent =
-                all.extent()
+        slow.window =
+                all.window()
                         .sampledAt(
                                 Math.max(read / stored, ReadBudget.MIN_SLOW_REQUESTS / expected));
-        SelectedTraces choice = all.in(slow.extent);
+        SelectedTraces choice = all.in(slow.window);
         FactReader reader = population.reader();
         slow.isExact = choice.weightOfSplit() == 1 && !reader.plan().samplesBlocks();
         reader.ask(
@@ -139,20 +139,20 @@ public final class SlowRequests {
     }
 
     private void add(SourceSlice source, FactResult answer, double blockWeight) {
-        TraceFacts rows = answer.fragments();
+        TraceFacts facts = answer.fragments();
         PackedColumns list = answer.list();
         long salt = FactSource.saltOf(source.tenant());
         for (int row = 0; row < list.rows(); row++) {
-            SpanDimensions top = rows.spanType(rows.top(row));
-            SpanDimensions span = rows.spanType(list.getInt(ListSlowRequests.SPAN_TYPE, row));
-            double weight = blockWeight * top.adjustedCount() / extent.share();
-            long key = rows.hash(row) + salt;
+            SpanDimensions top = facts.spanType(facts.top(row));
+            SpanDimensions span = facts.spanType(list.getInt(ListSlowRequests.SPAN_TYPE, row));
+            double weight = blockWeight * top.adjustedCount() / window.share();
+            long key = facts.hash(row) + salt;
             isExact &= weight == 1;
             int known = traces.size();
             weightedTraces += traces.add(key) == known ? weight : 0;
 
             if (top.isRoot()) {
-                SpanDimensions name = Objects.requireNonNullElse(rows.name(row), top);
+                SpanDimensions name = Objects.requireNonNullElse(facts.name(row), top);
                 roots.merge(new Operation(name.service(), name.operation()), weight, Double::sum);
             }
             seconds.accept(list.get(ListSlowRequests.SECOND, row));
@@ -225,7 +225,7 @@ public final class SlowRequests {
         session.facts()
                 .ask(
                         new FindSpanIds(
-                                extent,
+                                window,
                                 HashIndex.of(LongStream.of(span.trace)),
                                 HashIndex.of(
                                         LongStream.of(OrphanSpans.keyOf(span.trace, span.id)))),

@@ -113,7 +113,7 @@ final class MapSource {
     }
 
     /**
-     * Reads a trace by its id within the time range of a selection. If the trace is too large, only
+     * Reads a trace by its id within the time range of a filter. If the trace is too large, only
      * its oldest spans are returned.
      */
     TracesData trace(TraceId id, DiagnosisFilter range) throws InterruptedException {

@@ -36,29 +36,29 @@ record Outage(String service, long startSeconds, double failed, double growth) {
      */
     static List<Outage> ongoingIn(FilteredTraces population, long settledSecond)
             throws InterruptedException {
-        CountSpec plan = population.plan();
-        if (!population.isExact() || settledSecond < plan.startSecond()) {
+        CountSpec spec = population.spec();
+        if (!population.isExact() || settledSecond < spec.startSecond()) {
             return List.of();
         }
-        int steps = (int) plan.stepOf(Math.min(settledSecond, plan.endSecond())) + 1;
+        int steps = (int) spec.stepOf(Math.min(settledSecond, spec.endSecond())) + 1;
         Map<String, double[]> requests = new HashMap<>();
         Map<String, double[]> failures = new HashMap<>();
         for (var entry : population.operations().of(CountKey.Kind.ENTRY).entrySet()) {
-            double[] counts = Arrays.copyOf(entry.getValue().bySteps((int) plan.steps()), steps);
+            double[] counts = Arrays.copyOf(entry.getValue().bySteps((int) spec.steps()), steps);
             requests.merge(entry.getKey().service(), counts, Outage::sum);
             if (entry.getKey().outcome() == Outcome.FAILED) {
                 failures.merge(entry.getKey().service(), counts, Outage::sum);
             }
         }
         return failures.keySet().stream()
-                .flatMap(service -> of(service, requests.get(service), failures.get(service), plan))
+                .flatMap(service -> of(service, requests.get(service), failures.get(service), spec))
                 .sorted(Comparator.comparingDouble(Outage::failed).reversed())
                 .limit(MAX_OUTAGES)
                 .toList();
     }
 
     private static Stream<Outage> of(
-            String service, double[] requests, double[] failures, CountSpec plan) {
+            String service, double[] requests, double[] failures, CountSpec spec) {
         int first = requests.length;
         for (int step = first - 1;
                 step >= 0 && failures[step] >= FAILING_SHARE * requests[step];
@@ -69,7 +69,7 @@ record Outage(String service, long startSeconds, double failed, double growth) {
         int from = Math.min(first + 1, requests.length);
         double failed = Arrays.stream(failures).skip(from).sum();
         double before = Arrays.stream(requests).limit(first).sum();
-        long start = plan.startSecond() + from * plan.stepSeconds();
+        long start = spec.startSecond() + from * spec.stepSeconds();
         double growth = Arrays.stream(requests).skip(from).sum() / before;
         return failed < EVIDENCE || before == 0
                 ? Stream.empty()

@@ -19,19 +19,19 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Counts the requests of a selection by their start and duration. Not thread-safe. */
+/** Counts the requests of a filter by their start and duration. Not thread-safe. */
 public final class Requests {
     private final Table<Integer, Integer, double[]> cells = TreeBasedTable.create();
     private boolean lacksRoots;
 
     private Requests() {}
 
-    /** Counts the requests of a selection in time steps of {@code stepSeconds}. */
+    /** Counts the requests of a filter in time steps of {@code stepSeconds}. */
     public static RequestReport count(
-            DiagnosisSession session, DiagnosisFilter selection, long stepSeconds)
+            DiagnosisSession session, DiagnosisFilter filter, long stepSeconds)
             throws InterruptedException {
         FilteredTraces population =
-                FilteredTraces.of(session, selection, stepSeconds, Kind.REQUEST, Kind.ERROR)
+                FilteredTraces.of(session, filter, stepSeconds, Kind.REQUEST, Kind.ERROR)
                         .withoutErrorDetails();
         MarkedCounts.Requests counts = population.marked().requests();
         Requests requests = new Requests();
@@ -39,19 +39,17 @@ public final class Requests {
         return requests.report(population, counts);
     }
 
-    private void add(CountKey stratum, CountHistogram tally) {
-        double weight = stratum.adjustedCount();
-        lacksRoots |= (stratum.variant() & CountKey.ROOTLESS) != 0;
-        tally.cells()
+    private void add(CountKey key, CountHistogram histogram) {
+        double weight = key.adjustedCount();
+        lacksRoots |= (key.variant() & CountKey.ROOTLESS) != 0;
+        histogram
+                .cells()
                 .forEach(
                         (step, bin, more) -> {
                             double[] cell =
                                     cells.row((int) step).computeIfAbsent(bin, _ -> new double[2]);
                             cell[0] += weight * (double) more;
-                            cell[1] +=
-                                    stratum.outcome() == Outcome.FAILED
-                                            ? weight * (double) more
-                                            : 0;
+                            cell[1] += key.outcome() == Outcome.FAILED ? weight * (double) more : 0;
                         });
     }
 
@@ -70,15 +68,15 @@ public final class Requests {
                     new RequestReport.Cell(
                             cell.getRowKey(), cell.getColumnKey(), counts[0], counts[1]));
         }
-        CountSpec plan = population.plan();
+        CountSpec spec = population.spec();
         return new RequestReport(
                 counted.total().rounded(),
                 counted.failed().rounded(),
                 counted.withErrors().rounded(),
                 lacksRoots,
                 List.copyOf(estimated.keySet()),
-                1000 * plan.startSecond(),
-                1000 * plan.stepSeconds(),
+                1000 * spec.startSecond(),
+                1000 * spec.stepSeconds(),
                 shown,
                 population.warnings());
     }

@@ -21,17 +21,17 @@ public record SamplingReport(int traces, long withThreshold) {
     private static final int TRACES = 100;
 
     /** Computes the report for a selection. */
-    public static SamplingReport of(DiagnosisSession session, DiagnosisFilter selection)
+    public static SamplingReport of(DiagnosisSession session, DiagnosisFilter filter)
             throws InterruptedException {
         CountTable traces;
         CountTable spans;
         double read = 1;
-        if (selection.isEverything()) {
-            traces = session.sums(selection.plan(selection.seconds(), Kind.TRACE, Kind.ENTRY));
+        if (filter.isEverything()) {
+            traces = session.sums(filter.plan(filter.seconds(), Kind.TRACE, Kind.ENTRY));
             spans = traces;
         } else {
             FilteredTraces population =
-                    FilteredTraces.of(session, selection, selection.seconds(), Kind.TRACE);
+                    FilteredTraces.of(session, filter, filter.seconds(), Kind.TRACE);
             traces = population.countTable();
             spans = population.operations();
             read = population.choice().weightOfSplit();

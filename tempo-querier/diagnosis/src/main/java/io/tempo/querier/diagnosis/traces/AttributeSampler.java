@@ -132,27 +132,24 @@ public final class AttributeSampler {
      * needs no join of split traces.
      */
     public static AttributeSampler ofSpans(FilteredTraces population) throws InterruptedException {
-        DiagnosisFilter selection = population.selection();
+        DiagnosisFilter filter = population.filter();
         if (!isLarge(population)) {
             return new AttributeSampler(population);
         }
-        ReadWindow extent =
-                population
-                        .readPlan()
-                        .window()
-                        .during(selection.startSeconds(), selection.endSeconds());
+        ReadWindow window =
+                population.readPlan().window().during(filter.startSeconds(), filter.endSeconds());
         return new AttributeSampler(
                 population,
                 null,
-                selection.isEverything()
-                        ? SelectedTraces.ofAll(extent, KeyBloomFilter.NONE)
+                filter.isEverything()
+                        ? SelectedTraces.ofAll(window, KeyBloomFilter.NONE)
                         : population.choice());
     }
 
     /** Returns whether the time range has so many traces that few sampled ones share a page. */
     public static boolean isLarge(FilteredTraces population) throws InterruptedException {
         DiagnosisSession session = population.session();
-        return session.tracesIn(population.selection()) > session.budget().sampleTraces();
+        return session.tracesIn(population.filter()) > session.budget().sampleTraces();
     }
 
     /** Makes this sampler skip the traces that have any of the given errors, and returns it. */
@@ -177,7 +174,7 @@ public final class AttributeSampler {
             throws InterruptedException {
         ListMatchingTraces query =
                 new ListMatchingTraces(choice, test, HashIndex.of(hashes), excluded, limit);
-        List<SourceSlice> scopes = population.readPlan().spreadRowGroups(choice.extent());
+        List<SourceSlice> scopes = population.readPlan().spreadRowGroups(choice.window());
         Map<Long, Pick> found = new HashMap<>();
         // Each trace has a pseudo-random number from 0 to 1, and each row group returns up to
         // "limit" matches with the lowest numbers. For a fair sample, keep only the numbers that
@@ -239,7 +236,7 @@ public final class AttributeSampler {
             }
             picks.add(next);
         }
-        double unread = (double) scopes.size() / Math.max(1, asked) / choice.extent().share();
+        double unread = (double) scopes.size() / Math.max(1, asked) / choice.window().share();
         return new Picked(session, picks, unread / share);
     }
 
@@ -305,7 +302,7 @@ public final class AttributeSampler {
             if (joined.hasErrors(number) && choice.selects(key) && !found.containsKey(key)) {
                 JoinedTrace trace = joined.get(number);
                 double weight = population.readPlan().weightOf(trace);
-                if (weight > 0 && passes(query, trace) && trace.isIn(choice.extent())) {
+                if (weight > 0 && passes(query, trace) && trace.isIn(choice.window())) {
                     ErrorFact error = trace.errors().getFirst();
                     Located located = new Located(error.trace(), trace.sources());
                     found.put(

@@ -67,7 +67,7 @@ public final class FactReader {
     public void ask(
             FactQuery query, boolean withNeighbours, BiConsumer<SourceSlice, FactResult> results)
             throws InterruptedException {
-        ask(query, plan.rowGroups(query.extent(), withNeighbours), results);
+        ask(query, plan.rowGroups(query.window(), withNeighbours), results);
     }
 
     /** Runs a query on some row groups. Each gets only the split traces of its group. */

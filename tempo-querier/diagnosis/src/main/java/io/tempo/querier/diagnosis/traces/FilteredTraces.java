@@ -47,12 +47,12 @@ import java.util.stream.LongStream;
 
 /**
  * The traces that a time range and a filter select, with their counts. They are counted from the
- * summaries of traces, errors and spans in the blocks' indexes, without reading the spans
- * themselves. Jobs count the traces that lie wholly in one block. Those that are stored in several
- * are joined and counted here, or {@linkplain JoinGroups in queriers}. {@link #marked} says which
- * counts are estimates. They are the <em>population</em> from which samples are drawn. A method
- * that throws {@link InterruptedException} runs its jobs at the first call, and the order of such
- * calls does not matter. Not thread-safe.
+ * facts of traces, errors and spans in the blocks' indexes, without reading the spans themselves.
+ * Jobs count the traces that lie wholly in one block. Those that are stored in several are joined
+ * and counted here, or {@linkplain JoinGroups in queriers}. {@link #marked} says which counts are
+ * estimates. They are the <em>population</em> from which samples are drawn. A method that throws
+ * {@link InterruptedException} runs its jobs at the first call, and the order of such calls does
+ * not matter. Not thread-safe.
  */
 public final class FilteredTraces {
     /** The warning to show when traces were sampled before they were stored. */
@@ -65,7 +65,7 @@ public final class FilteredTraces {
     private final FactReader reader;
 
     /** The time range, its steps, and whether traces, requests or errors are to be counted. */
-    private final CountSpec plan;
+    private final CountSpec spec;
 
     /** Tells which traces pass the filter; null until the filter has been tested. */
     private SelectedTraces choice;
@@ -80,17 +80,17 @@ public final class FilteredTraces {
             DiagnosisSession session,
             DiagnosisFilter selection,
             FactReader reader,
-            CountSpec plan,
+            CountSpec spec,
             SelectedTraces choice) {
         this.session = session;
         this.selection = selection;
         this.reader = reader;
-        this.plan = plan;
+        this.spec = spec;
         this.choice = choice;
     }
 
     /**
-     * Returns the population of a selection, to be counted in steps of {@code stepSeconds}.
+     * Returns the population of a filter, to be counted in steps of {@code stepSeconds}.
      *
      * @param kinds which of the counts of traces, requests and errors the caller will ask for
      */
@@ -146,14 +146,14 @@ public final class FilteredTraces {
                     kinds);
         }
         // Jobs would otherwise read this whole range again, as the surroundings of the part.
-        ReadWindow extent = choice().extent().during(start, end);
-        long reach = ReadPlanner.marginOf(session.facts().sources(), extent);
+        ReadWindow window = choice().window().during(start, end);
+        long reach = ReadPlanner.marginOf(session.facts().sources(), window);
         return new FilteredTraces(
                 session,
                 part,
                 reader,
                 part.plan(part.seconds(), kinds),
-                choice().in(extent.reachingAtMost(reach)));
+                choice().in(window.reachingAtMost(reach)));
     }
 
     /**
@@ -178,7 +178,7 @@ public final class FilteredTraces {
     public FilteredTraces everything() {
         return selection.isEverything()
                 ? this
-                : new FilteredTraces(session, selection.everything(), reader, plan, null);
+                : new FilteredTraces(session, selection.everything(), reader, spec, null);
     }
 
     /**
@@ -186,7 +186,7 @@ public final class FilteredTraces {
      * which is faster.
      */
     public FilteredTraces withoutErrorDetails() {
-        FilteredTraces plain = new FilteredTraces(session, selection, reader, plan, choice);
+        FilteredTraces plain = new FilteredTraces(session, selection, reader, spec, choice);
         plain.withErrorDetails = false;
         return plain;
     }
@@ -205,7 +205,7 @@ public final class FilteredTraces {
     private Coverage coverage() throws InterruptedException {
         return readPlan().samplesBlocks()
                 ? readPlan().coverage()
-                : readPlan().withShare(choice().extent().share()).coverage();
+                : readPlan().withShare(choice().window().share()).coverage();
     }
 
     private FactReader readErrors() throws InterruptedException {
@@ -218,13 +218,13 @@ public final class FilteredTraces {
     }
 
     /** Returns the time range and the filter that define this population. */
-    public DiagnosisFilter selection() {
+    public DiagnosisFilter filter() {
         return selection;
     }
 
     /** Returns the time range and the steps in which this population is counted. */
-    public CountSpec plan() {
-        return plan;
+    public CountSpec spec() {
+        return spec;
     }
 
     /**
@@ -255,7 +255,7 @@ public final class FilteredTraces {
             return counts;
         }
         JoinedSplitTraces joined = reader.joined();
-        TraceCounts all = new TraceCounts(plan, session.countBudget());
+        TraceCounts all = new TraceCounts(spec, session.countBudget());
         SelectedTraces whole = undecided();
         SplitTraceFilter filter =
                 choice == null && !selection.isEverything()
@@ -263,8 +263,8 @@ public final class FilteredTraces {
                         : null;
         reader.ask(
                 filter == null
-                        ? new CountTraces(whole, plan, List.of(), false, withErrorDetails)
-                        : filter.countQuery(whole, plan, withErrorDetails),
+                        ? new CountTraces(whole, spec, List.of(), false, withErrorDetails)
+                        : filter.countQuery(whole, spec, withErrorDetails),
                 filter != null,
                 (source, answer) -> {
                     if (!readPlan().samplesBlocks()) {
@@ -272,7 +272,7 @@ public final class FilteredTraces {
                     } else if (readPlan().weightOf(source.id()) > 0) {
                         all.add(
                                 answer,
-                                readPlan().sample().orElseThrow().expansionOf(source.id(), plan));
+                                readPlan().sample().orElseThrow().expansionOf(source.id(), spec));
                     }
                     if (filter != null) {
                         filter.add(answer.list());
@@ -280,9 +280,9 @@ public final class FilteredTraces {
                     session.hold(all.memoryBytes());
                 });
         choice = filter == null ? choice() : filter.decide(whole, session);
-        if (!plan.kinds().isEmpty()) {
+        if (!spec.kinds().isEmpty()) {
             addSplit(joined, all);
-            joined.countOthers(reader, choice, plan, withErrorDetails, all::add);
+            joined.countOthers(reader, choice, spec, withErrorDetails, all::add);
         }
         session.keep(all.memoryBytes());
         counts = all;
@@ -290,7 +290,7 @@ public final class FilteredTraces {
     }
 
     private void addSplit(JoinedSplitTraces joined, TraceCounts all) {
-        boolean countsAll = plan.counts(Kind.TRACE) || plan.counts(Kind.REQUEST);
+        boolean countsAll = spec.counts(Kind.TRACE) || spec.counts(Kind.REQUEST);
         // The join may be that of a much longer range.
         IntStream selected =
                 IntStream.range(0, joined.size())
@@ -313,11 +313,11 @@ public final class FilteredTraces {
         bySource.forEach(
                 (source, traces) -> {
                     if (readPlan().weightOf(source) > 0) {
-                        TraceCounts own = new TraceCounts(plan, session.countBudget());
+                        TraceCounts own = new TraceCounts(spec, session.countBudget());
                         traces.build()
                                 .mapToObj(joined::get)
                                 .forEach(own.counter(choice, withErrorDetails)::add);
-                        all.add(own, readPlan().sample().orElseThrow().expansionOf(source, plan));
+                        all.add(own, readPlan().sample().orElseThrow().expansionOf(source, spec));
                     }
                 });
     }
@@ -373,7 +373,7 @@ public final class FilteredTraces {
                 errorsOfAll =
                         withErrorDetails
                                 ? new FilteredTraces(
-                                        session, selection, readErrors(), plan.of(Kind.ERROR), null)
+                                        session, selection, readErrors(), spec.of(Kind.ERROR), null)
                                 : this;
                 missingErrors =
                         errorsOfAll.readPlan().samplesBlocks() ? errorsOfAll.calibrateErrors() : 0;
@@ -387,7 +387,7 @@ public final class FilteredTraces {
         }
         if (errorsOfAll == null) {
             errorsOfAll =
-                    new FilteredTraces(session, selection, readErrors(), plan.of(Kind.ERROR), null);
+                    new FilteredTraces(session, selection, readErrors(), spec.of(Kind.ERROR), null);
             errorsOfAll.withErrorDetails = withErrorDetails;
             // The first counts get the larger budget, and the sample needs only frequent errors.
             errorsOfAll.counts().errors().correctBy(counts().errors());
@@ -400,7 +400,7 @@ public final class FilteredTraces {
      * the number of different errors that no sampled block has.
      */
     private int calibrateErrors() throws InterruptedException {
-        CountSpec ofErrors = plan.of(Kind.ERROR);
+        CountSpec ofErrors = spec.of(Kind.ERROR);
         CountTable inSample = new CountTable(ofErrors);
         session.facts()
                 .ask(
@@ -439,7 +439,7 @@ public final class FilteredTraces {
      */
     public CountTable operations() throws InterruptedException {
         if (operations == null && selection.isEverything()) {
-            operations = sums(plan.of(Kind.ENTRY, Kind.INNER));
+            operations = sums(spec.of(Kind.ENTRY, Kind.INNER));
         } else if (operations == null) {
             countSpans(true, false, KeyBloomFilter.NONE);
         }
@@ -448,9 +448,9 @@ public final class FilteredTraces {
 
     /** Counts the traces that lie in one block, which is a lower bound that needs no join. */
     public double unsplitTraces() throws InterruptedException {
-        TraceCounts whole = new TraceCounts(plan.of(Kind.TRACE), session.countBudget());
+        TraceCounts whole = new TraceCounts(spec.of(Kind.TRACE), session.countBudget());
         reader.ask(
-                new CountTraces(choice(), plan.of(Kind.TRACE), List.of(), false, false),
+                new CountTraces(choice(), spec.of(Kind.TRACE), List.of(), false, false),
                 false,
                 (_, answer) -> whole.add(answer));
         return whole.strata().traces();
@@ -461,7 +461,7 @@ public final class FilteredTraces {
      * blocks are sampled, they have only the requests in these blocks.
      */
     public SeriesList routes(int stepSeconds) throws InterruptedException {
-        return routes(stepSeconds, choice().extent());
+        return routes(stepSeconds, choice().window());
     }
 
     /**
@@ -494,7 +494,7 @@ public final class FilteredTraces {
     private CallCounts countSpans(
             boolean withOperations, boolean withCalls, KeyBloomFilter withSharedIds)
             throws InterruptedException {
-        CountSpec kinds = withOperations ? plan.of(Kind.ENTRY, Kind.INNER) : plan.of();
+        CountSpec kinds = withOperations ? spec.of(Kind.ENTRY, Kind.INNER) : spec.of();
         SelectedTraces chosen = choice();
         KeyBloomFilter parents =
                 withCalls ? reader.listing().orphans().parents() : KeyBloomFilter.NONE;
@@ -503,7 +503,7 @@ public final class FilteredTraces {
         CountSpans query = new CountSpans(chosen, kinds, withCalls, parents, withSharedIds);
         if (reader.isJoinedInQueriers() && !parents.isEmpty()) {
             reader.join(
-                    chosen.extent(),
+                    chosen.window(),
                     orphans -> Optional.of(new CountCalls(orphans.narrow(query))),
                     (_, result) -> {
                         spans.add(result.spans());
@@ -535,7 +535,7 @@ public final class FilteredTraces {
                                 readPlan()
                                         .sample()
                                         .orElseThrow()
-                                        .expansionOf(source.id(), query.plan()));
+                                        .expansionOf(source.id(), query.spec()));
                     }
                     calls.add(answer.calls(), weight);
                     boundarySpans.add(JoinedSplitTraces.sourceOf(source, answer.fragments()));
@@ -544,7 +544,7 @@ public final class FilteredTraces {
                 });
         calls.addLinks(
                 new FragmentJoin(boundarySpans),
-                query.plan(),
+                query.spec(),
                 source -> query.choice().weightOfSplit() * readPlan().weightOf(source));
     }
 

@@ -39,9 +39,9 @@ import java.util.stream.IntStream;
 
 /**
  * The traces of a {@link FactReader} that may be stored in several blocks, each put together from
- * these blocks' summaries, with its outcome and errors. If {@linkplain JoinGroups queriers join
- * them}, it has only the few whose outcome was unsure, and those that were fetched {@link #with} a
- * test. Immutable.
+ * these blocks' facts, with its outcome and errors. If {@linkplain JoinGroups queriers join them},
+ * it has only the few whose outcome was unsure, and those that were fetched {@link #with} a test.
+ * Immutable.
  */
 final class JoinedSplitTraces implements Cacheable {
     private static final int ERROR_BYTES = 250;
@@ -73,9 +73,9 @@ final class JoinedSplitTraces implements Cacheable {
     }
 
     /**
-     * Fetches the summaries of the traces that may be stored in several blocks, and puts each trace
-     * together. If the summaries leave the outcome open for no more traces than {@code most}, it
-     * reads their spans to decide.
+     * Fetches the facts of the traces that may be stored in several blocks, and puts each trace
+     * together. If the facts leave the outcome open for no more traces than {@code most}, it reads
+     * their spans to decide.
      */
     static JoinedSplitTraces read(DiagnosisSession session, FactReader reader, int most)
             throws InterruptedException {
@@ -110,8 +110,8 @@ final class JoinedSplitTraces implements Cacheable {
         return traces;
     }
 
-    static FragmentJoin.SourceRows sourceOf(SourceSlice source, TraceFacts rows) {
-        return new FragmentJoin.SourceRows(source.id(), FactSource.saltOf(source.tenant()), rows);
+    static FragmentJoin.SourceRows sourceOf(SourceSlice source, TraceFacts facts) {
+        return new FragmentJoin.SourceRows(source.id(), FactSource.saltOf(source.tenant()), facts);
     }
 
     /**
@@ -145,13 +145,13 @@ final class JoinedSplitTraces implements Cacheable {
         HashIndex held = keys();
         boolean[] isCut = {false};
         reader.<SelectSplitTraces.Result>join(
-                choice.extent(),
+                choice.window(),
                 orphans ->
                         narrow(wanted, orphans)
                                 .map(
                                         own ->
                                                 new SelectSplitTraces(
-                                                        orphans.fragmentsIn(choice.extent()),
+                                                        orphans.fragmentsIn(choice.window()),
                                                         orphans.selectionOfJoin(choice),
                                                         held,
                                                         own,
@@ -163,7 +163,8 @@ final class JoinedSplitTraces implements Cacheable {
                                     one ->
                                             fragments.add(
                                                     sourceOf(
-                                                            scopes.get(one.source()), one.rows())));
+                                                            scopes.get(one.source()),
+                                                            one.facts())));
                 });
         return isCut[0];
     }
@@ -184,7 +185,7 @@ final class JoinedSplitTraces implements Cacheable {
     void countOthers(
             FactReader reader,
             SelectedTraces choice,
-            CountSpec plan,
+            CountSpec spec,
             boolean withErrorDetails,
             Consumer<TraceCounts> counts)
             throws InterruptedException {
@@ -193,16 +194,16 @@ final class JoinedSplitTraces implements Cacheable {
         }
         HashIndex held = keys();
         reader.<TraceCounts>join(
-                choice.extent(),
+                choice.window(),
                 orphans ->
                         orphans.count() == 0
                                 ? Optional.empty()
                                 : Optional.of(
                                         new CountSplitTraces(
-                                                orphans.fragmentsIn(choice.extent()),
+                                                orphans.fragmentsIn(choice.window()),
                                                 orphans.selectionOfJoin(choice),
                                                 held,
-                                                plan,
+                                                spec,
                                                 withErrorDetails)),
                 (_, result) -> counts.accept(result));
     }
@@ -212,7 +213,7 @@ final class JoinedSplitTraces implements Cacheable {
     }
 
     /**
-     * Finds the outcome of each trace with errors from its summaries in each block, and returns the
+     * Finds the outcome of each trace with errors from its facts in each block, and returns the
      * traces in the range whose outcome is only a guess. If there are more than {@code most} of
      * these, it may return only some, but still more than {@code most}.
      */
@@ -313,7 +314,7 @@ final class JoinedSplitTraces implements Cacheable {
      */
     double samplingHashOf(JoinedTrace trace) {
         return SampleCallTrees.samplingHashOf(
-                trace.rows().hash(trace.row()),
+                trace.facts().hash(trace.row()),
                 listing.orphans().haveRandomIds(),
                 listing.window());
     }

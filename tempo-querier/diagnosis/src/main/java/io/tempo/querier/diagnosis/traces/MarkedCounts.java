@@ -43,11 +43,11 @@ public final class MarkedCounts {
     public Requests requests() throws InterruptedException {
         Map<CountKey, CountHistogram> strata =
                 new HashMap<>(population.countTable().of(Kind.REQUEST));
-        if (!population.isExact() && population.selection().isEverything()) {
+        if (!population.isExact() && population.filter().isEverything()) {
             // Blocks store counts of their root spans, so only the requests without a root are
             // estimated from the sample.
             strata.keySet().removeIf(stratum -> (stratum.variant() & CountKey.ROOTLESS) == 0);
-            strata.putAll(population.sums(population.plan().of(Kind.REQUEST)).tallies());
+            strata.putAll(population.sums(population.spec().of(Kind.REQUEST)).tallies());
         }
         Count total = spans(sum(strata, _ -> true)).markedIf(population.mayLackRoots());
         boolean hasGuesses =
@@ -68,7 +68,7 @@ public final class MarkedCounts {
 
     private Count sum(Map<CountKey, CountHistogram> strata, Predicate<Outcome> wanted) {
         boolean isScaled =
-                population.readPlan().samplesBlocks() && !population.selection().isEverything();
+                population.readPlan().samplesBlocks() && !population.filter().isEverything();
         Count sum = Count.NONE;
         for (Map.Entry<CountKey, CountHistogram> one : strata.entrySet()) {
             double weight = one.getKey().adjustedCount();

@@ -47,13 +47,13 @@ public final class OperationCounts {
         areOriginsLumped = population.errors().isCut();
     }
 
-    private void add(CountKey stratum, CountHistogram tally) {
+    private void add(CountKey stratum, CountHistogram histogram) {
         Spans spans =
                 new Spans(
                         stratum.service(),
                         stratum.operation(),
                         stratum.outcome() != Outcome.NO_ERRORS);
-        double count = (double) tally.count() * stratum.adjustedCount();
+        double count = (double) histogram.count() * stratum.adjustedCount();
         counts.merge(spans, count, Double::sum);
         if (stratum.operation().equals(CountKey.OTHER_OPERATIONS)) {
             uncounted.add(stratum.service());

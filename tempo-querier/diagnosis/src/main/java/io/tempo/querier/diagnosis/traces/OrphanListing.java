@@ -97,7 +97,7 @@ final class OrphanListing implements Cacheable {
         return new Attempt(
                 found.orphans()
                         .filter(_ -> excess <= 1)
-                        .map(all -> new OrphanListing(query.extent(), all, List.of())),
+                        .map(all -> new OrphanListing(query.window(), all, List.of())),
                 excess);
     }
 
@@ -140,7 +140,7 @@ final class OrphanListing implements Cacheable {
                 rows.getMax() <= perGroup && rows.getSum() <= inAll
                         ? Optional.of(
                                 new OrphanListing(
-                                        query.extent(),
+                                        query.window(),
                                         OrphanSpans.ofGroups(byGroup),
                                         List.copyOf(byGroup)))
                         : Optional.empty(),

@@ -25,7 +25,7 @@ public final class ServiceNames {
             throws InterruptedException {
         Set<String> services = new HashSet<>(named);
         if (services.stream().anyMatch(ServiceNamer::hasNamespace)) {
-            DiagnosisFilter range = population.selection();
+            DiagnosisFilter range = population.filter();
             CountTable all = population.sums(range.plan(range.seconds(), Kind.ENTRY));
             all.tallies().keySet().forEach(entry -> services.add(entry.service()));
         }

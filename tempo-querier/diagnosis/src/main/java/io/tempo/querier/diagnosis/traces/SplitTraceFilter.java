@@ -22,7 +22,7 @@ import java.util.Set;
 final class SplitTraceFilter {
     private static final int MAX_FRAGMENT_FILTERS = 3;
 
-    private final DiagnosisFilter selection;
+    private final DiagnosisFilter filter;
     private final JoinedSplitTraces joined;
     private final boolean relatesSpans;
 
@@ -44,15 +44,15 @@ final class SplitTraceFilter {
     /** For each trace, the two halves of its id. Empty unless the filter relates spans. */
     private final long[] ids;
 
-    SplitTraceFilter(DiagnosisFilter selection, JoinedSplitTraces joined) {
-        this.selection = selection;
+    SplitTraceFilter(DiagnosisFilter filter, JoinedSplitTraces joined) {
+        this.filter = filter;
         this.joined = joined;
-        this.relatesSpans = !selection.isDecidedByFragments();
+        this.relatesSpans = !filter.isDecidedByFragments();
         this.passed = new byte[relatesSpans ? joined.size() : 0];
         this.ids = new long[relatesSpans ? 2 * joined.size() : 0];
-        tests.add(selection.query());
+        tests.add(filter.query());
         if (relatesSpans) {
-            selection.ofFragments().stream().limit(MAX_FRAGMENT_FILTERS).forEach(tests::add);
+            filter.ofFragments().stream().limit(MAX_FRAGMENT_FILTERS).forEach(tests::add);
         }
     }
 
@@ -60,8 +60,8 @@ final class SplitTraceFilter {
      * Returns the query that counts the traces which lie wholly in one block, and runs the {@link
      * #tests} on each block's part of the other traces.
      */
-    CountTraces countQuery(SelectedTraces undecided, CountSpec plan, boolean withErrorDetails) {
-        return new CountTraces(undecided, plan, tests, relatesSpans, withErrorDetails);
+    CountTraces countQuery(SelectedTraces undecided, CountSpec spec, boolean withErrorDetails) {
+        return new CountTraces(undecided, spec, tests, relatesSpans, withErrorDetails);
     }
 
     /** Records the test results that one job returned for {@link #countQuery}. */
@@ -92,7 +92,7 @@ final class SplitTraceFilter {
             if ((joined.isSplit(trace)
                             ? (passed[trace] & fragmentFilters) == fragmentFilters
                             : (passed[trace] & 1) == 1)
-                    && joined.get(trace).isIn(undecided.extent())) {
+                    && joined.get(trace).isIn(undecided.window())) {
                 candidates.add(trace);
             }
         }
@@ -110,15 +110,15 @@ final class SplitTraceFilter {
                 tested.isEmpty()
                         ? Set.of()
                         : session.among(
-                                DiagnosisFilter.around(undecided.extent())
-                                        .withQuery(selection.query()),
+                                DiagnosisFilter.around(undecided.window())
+                                        .withQuery(filter.query()),
                                 tested);
         candidates.stream()
                 .filter(trace -> !joined.isSplit(trace) || found.contains(idOf(trace)))
                 .forEach(trace -> selected.add(joined.key(trace)));
         session.keepJoin(selected.memoryBytes());
         return new SelectedTraces(
-                undecided.extent(), undecided.filter(), undecided.split(), selected, 1 / rate);
+                undecided.window(), undecided.filter(), undecided.split(), selected, 1 / rate);
     }
 
     private TraceId idOf(int trace) {

@@ -43,9 +43,9 @@ final class StoredSums {
     }
 
     /** Returns the counts of a plan to the second, with a job for each block. */
-    CountTable exactCounts(CountSpec plan) throws InterruptedException {
-        CountTable all = new CountTable(plan, session.countBudget());
-        addExactly(plan, all);
+    CountTable exactCounts(CountSpec spec) throws InterruptedException {
+        CountTable all = new CountTable(spec, session.countBudget());
+        addExactly(spec, all);
         session.keep(all.memoryBytes());
         return all;
     }
@@ -54,10 +54,10 @@ final class StoredSums {
      * Returns the counts of a plan from day files. The totals are those of {@link #exactCounts},
      * but a count can be in a step that is too early by less than a day file's step.
      */
-    CountTable summedCounts(CountSpec plan) throws InterruptedException {
-        CountTable all = new CountTable(plan, session.countBudget());
+    CountTable summedCounts(CountSpec spec) throws InterruptedException {
+        CountTable all = new CountTable(spec, session.countBudget());
         for (CountSpec stored : List.of(SummedFacts.REQUEST_PLAN, SummedFacts.SPAN_PLAN)) {
-            if (!Collections.disjoint(stored.kinds(), plan.kinds())) {
+            if (!Collections.disjoint(stored.kinds(), spec.kinds())) {
                 addSummed(stored, all);
             }
         }
@@ -99,11 +99,11 @@ final class StoredSums {
         }
     }
 
-    private void addExactly(CountSpec plan, CountTable all) throws InterruptedException {
-        SumStoredCounts query = new SumStoredCounts(plan);
+    private void addExactly(CountSpec spec, CountTable all) throws InterruptedException {
+        SumStoredCounts query = new SumStoredCounts(spec);
         jobs.ask(
                 query,
-                sourcesIn(query.extent(), false),
+                sourcesIn(query.window(), false),
                 (_, answer) -> {
                     all.add(answer.countTable());
                     session.hold(all.memoryBytes());
@@ -140,7 +140,7 @@ final class StoredSums {
                 .sources();
     }
 
-    /** Spans in memory are asked only for the wanted time, since they may have no rows yet. */
+    /** Spans in memory are asked only for the wanted time, since they may have no facts yet. */
     private void ask(
             List<SourceSlice> sources,
             FactQuery ofBlocks,

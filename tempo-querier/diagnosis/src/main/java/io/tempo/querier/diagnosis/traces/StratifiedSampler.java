@@ -107,7 +107,7 @@ public final class StratifiedSampler {
         JoinedSplitTraces known = reader.joined();
         this.sampled =
                 new SelectSplitTraces.Sampled(
-                        rates, population.plan(), known.listing().orphans().haveRandomIds());
+                        rates, population.spec(), known.listing().orphans().haveRandomIds());
         this.joined = known.with(reader, choice, sampled, Integer.MAX_VALUE);
     }
 
@@ -117,7 +117,7 @@ public final class StratifiedSampler {
         double fitting = Math.max(MIN_TRACES, (double) spans * traces / Math.max(1, all.spans()));
         double scale =
                 Math.min(1, fitting / Math.min(traces, TRACES + 2 * FURTHER_TRACES))
-                        / choice.extent().share();
+                        / choice.window().share();
         double base = Math.min(TRACES, traces) * scale / traces;
         Map<Long, Double> byStratum =
                 new HashMap<>(
@@ -166,7 +166,7 @@ public final class StratifiedSampler {
                 .ask(
                         new SampleCallTrees(
                                 new SelectedTraces(
-                                        choice.extent(),
+                                        choice.window(),
                                         choice.filter(),
                                         choice.split(),
                                         new HashIndex(0),
@@ -213,11 +213,11 @@ public final class StratifiedSampler {
     private HashIndex drawSplit() {
         HashIndex keys = new HashIndex(0);
         for (int number = 0; number < joined.size(); number++) {
-            if (joined.overlaps(number, population.selection())
+            if (joined.overlaps(number, population.filter())
                     && choice.selects(joined.key(number))) {
                 JoinedTrace trace = joined.get(number);
                 if (population.readPlan().weightOf(trace) > 0
-                        && sampled.test(joined.key(number), trace, choice.extent())) {
+                        && sampled.test(joined.key(number), trace, choice.window())) {
                     keys.add(joined.key(number));
                 }
             }
@@ -226,19 +226,19 @@ public final class StratifiedSampler {
     }
 
     private static void add(SourceSlice source, FactResult answer, Map<Long, Drawn> drawn) {
-        TraceFacts rows = answer.fragments();
+        TraceFacts facts = answer.fragments();
         PackedColumns ids = answer.list();
         long salt = FactSource.saltOf(source.tenant());
-        for (int row = 0, span = 0; row < rows.size(); span += rows.spanCount(row++)) {
+        for (int row = 0, span = 0; row < facts.size(); span += facts.spanCount(row++)) {
             TraceId id =
                     new TraceId(
                             ids.get(SampleCallTrees.ID_HIGH, row),
                             ids.get(SampleCallTrees.ID_LOW, row));
             Drawn trace =
                     drawn.computeIfAbsent(
-                            rows.hash(row) + salt,
+                            facts.hash(row) + salt,
                             _ -> new Drawn(id, new ArrayList<>(), new HashSet<>()));
-            trace.fragments.add(new CallTreeBuilder.Fragment(rows, row, answer.spans(), span));
+            trace.fragments.add(new CallTreeBuilder.Fragment(facts, row, answer.spans(), span));
             trace.sources.add(source.id());
         }
     }
@@ -258,7 +258,7 @@ public final class StratifiedSampler {
         return Maps.transformValues(
                 strata,
                 stratum -> {
-                    double rate = rates.byStratum().get(stratum) * choice.extent().share();
+                    double rate = rates.byStratum().get(stratum) * choice.window().share();
                     double count = stored.getOrDefault(stratum, 0.0);
                     return rate * count < RELIABLE_TRACES ? 1 / rate : count / drawn.count(stratum);
                 });

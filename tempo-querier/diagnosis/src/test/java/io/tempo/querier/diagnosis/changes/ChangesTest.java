@@ -91,7 +91,7 @@ class ChangesTest {
     }
 
     @Test
-    void unlessTheCallerIsSlowTowardsMostOrInItsOwnWork() throws Exception {
+    void callerIsBlamedIfMostOfItsCallsOrItsOwnWorkAreSlow() throws Exception {
         assertThat(findings(usual(20).add(NOW, 20, page(5, 150, 200, 1))))
                 .hasSize(2)
                 .allMatch(finding -> finding.startsWith("web |"));
@@ -272,7 +272,7 @@ class ChangesTest {
     }
 
     @Test
-    void aFindingSaysWhatItsCallsShareAndWhetherTheyAreAlwaysSo() throws Exception {
+    void findingNamesSharedAttributesAndWhetherItIsChronic() throws Exception {
         SpanSource source = new SpanSource();
         for (long second = NOW - 300; second <= NOW; second += 100) {
             source.add(second, 90, server("stock", 5).with("item", "1"))

@@ -279,7 +279,7 @@ class ErrorGroupsTest {
     }
 
     @Test
-    void whoIsHitWeighsEachTraceAndNamesTheRouteBehindAProxy() throws Exception {
+    void impactWeighsEachTraceAndNamesTheRouteBehindAProxy() throws Exception {
         Call route = server("shop", 1).named("GET /cart").failing("busy");
         source.add(
                         1000,

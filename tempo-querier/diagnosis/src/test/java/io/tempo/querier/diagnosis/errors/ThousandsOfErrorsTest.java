@@ -276,7 +276,7 @@ class ThousandsOfErrorsTest {
     }
 
     /**
-     * In the baseline and in the current time, each of so many jobs fails once and succeeds four
+     * In the baseline and in the current time, each of this many jobs fails once and succeeds four
      * times.
      */
     private static SpanSource jobs(int jobs) {

@@ -48,12 +48,12 @@ final class GeneratedSeries {
         return new SeriesKey("web", "GET /", kind, "", "", "GET /", id, Deployment.UNKNOWN, 1);
     }
 
-    /** Adds so many requests to each step of ten seconds. */
+    /** Adds this many requests to each step of ten seconds. */
     GeneratedSeries add(SeriesKey key, int from, int to, int count) {
         return add(key, from, to, 10, count, 1);
     }
 
-    /** Adds so many requests, of a duration, in each interval of so many seconds. */
+    /** Adds this many requests, of a duration, in each interval of this many seconds. */
     GeneratedSeries add(SeriesKey key, int from, int to, int every, int count, double millis) {
         parts.add(new Part(key, from, to, every, count, millis));
         return this;

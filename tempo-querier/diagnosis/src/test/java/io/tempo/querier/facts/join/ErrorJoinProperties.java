@@ -51,7 +51,7 @@ class ErrorJoinProperties {
     private final Random random = new Random(Seeds.ofRun());
 
     @Test
-    void aSureVerdictIsThatOfTheWholeTrace() throws Exception {
+    void certainAnalysisEqualsThatOfTheWholeTrace() throws Exception {
         SpanSource source = new SpanSource();
         List<Call> trees = new ArrayList<>(rareTrees());
         while (trees.size() < TREES) {
@@ -67,7 +67,7 @@ class ErrorJoinProperties {
         List<Long> sure = split.keySet().stream().filter(tree -> split.get(tree).isSure()).toList();
         List<String> wrong = new ArrayList<>();
         for (long tree : sure) {
-            CountedTrace truth = new WholeTrace(whole.get(tree).rows(), whole.get(tree).row());
+            CountedTrace truth = new WholeTrace(whole.get(tree).facts(), whole.get(tree).row());
             if (!verdictOf(split.get(tree)).equals(verdictOf(truth))) {
                 wrong.add(
                         "%n%s%n  whole: %s%n  split: %s"
@@ -206,7 +206,7 @@ class ErrorJoinProperties {
         Map<Long, JoinedTrace> traces = new HashMap<>();
         for (int number = 0; number < join.size(); number++) {
             JoinedTrace trace = JoinedTrace.of(join.fragments(number));
-            traces.put(trace.rows().second(trace.row()) - START, trace);
+            traces.put(trace.facts().second(trace.row()) - START, trace);
         }
         return traces;
     }

@@ -86,7 +86,7 @@ final class ErrorJoin {
         boundarySpans = new OrphanParents(fragments);
         firstError = new int[fragments.size() + 1];
         for (int fragment = 0; fragment < fragments.size(); fragment++) {
-            errors.addAll(fragments.get(fragment).rows().errors(fragments.get(fragment).row()));
+            errors.addAll(fragments.get(fragment).facts().errors(fragments.get(fragment).row()));
             firstError[fragment + 1] = errors.size();
         }
     }
@@ -94,7 +94,7 @@ final class ErrorJoin {
     JoinedTrace.Judgement judge() {
         FragmentJoin.Fragment head = fragments.getFirst();
         if (head.top().isRoot()) {
-            Outcome own = head.rows().outcome(head.row());
+            Outcome own = head.facts().outcome(head.row());
             outcome = own == Outcome.NO_ERRORS ? Outcome.HANDLED : own;
             cause =
                     IntStream.range(0, firstError[1])
@@ -137,7 +137,7 @@ final class ErrorJoin {
         FragmentJoin.Fragment head = fragments.getFirst();
         boolean isUndecided =
                 head.top().isRoot()
-                        && head.rows().outcome(head.row()) == Outcome.UNDECIDED
+                        && head.facts().outcome(head.row()) == Outcome.UNDECIDED
                         && !boundarySpans.orphans().isEmpty();
         // The root does not decide, so the outcome depends on what the other spans did later.
         boolean dependsOnLaterWork =

@@ -44,27 +44,27 @@ public final class FragmentJoin {
      * @param source the key of the block, segment or partition that the job read
      * @param salt see {@link FactSource#salt}
      */
-    public record SourceRows(SourceId source, long salt, TraceFacts rows) {}
+    public record SourceRows(SourceId source, long salt, TraceFacts facts) {}
 
     /** The part of a trace that one block or segment holds, given as a row in a job's result. */
     public record Fragment(SourceRows source, int row) {
-        TraceFacts rows() {
-            return source.rows;
+        TraceFacts facts() {
+            return source.facts;
         }
 
         boolean isOnlyLogged() {
-            return rows().isOnlyLogged(row);
+            return facts().isOnlyLogged(row);
         }
 
         SpanDimensions top() {
-            return rows().spanType(rows().top(row));
+            return facts().spanType(facts().top(row));
         }
     }
 
     /** Groups the rows of all job results by the trace that they belong to. */
     public FragmentJoin(List<SourceRows> sources) {
         this.sources = List.copyOf(sources);
-        int fragments = sources.stream().mapToInt(source -> source.rows.size()).sum();
+        int fragments = sources.stream().mapToInt(source -> source.facts.size()).sum();
         keys = new HashIndex(fragments / 2 + 1);
         int[] last = new int[fragments];
         fragmentBefore = new int[fragments];
@@ -73,9 +73,9 @@ public final class FragmentJoin {
         int fragment = 0;
         for (int number = 0; number < sources.size(); number++) {
             SourceRows source = sources.get(number);
-            for (int row = 0; row < source.rows.size(); row++, fragment++) {
+            for (int row = 0; row < source.facts.size(); row++, fragment++) {
                 int known = keys.size();
-                int trace = keys.add(source.rows.hash(row) + source.salt);
+                int trace = keys.add(source.facts.hash(row) + source.salt);
                 fragmentBefore[fragment] = trace == known ? -1 : last[trace];
                 last[trace] = fragment;
                 sourceOf[fragment] = number;
@@ -112,9 +112,9 @@ public final class FragmentJoin {
     public BitSet withErrors() {
         BitSet traces = new BitSet();
         for (SourceRows source : sources) {
-            for (int row = 0; row < source.rows.size(); row++) {
-                if (source.rows.hasErrors(row)) {
-                    traces.set(find(source.rows.hash(row) + source.salt));
+            for (int row = 0; row < source.facts.size(); row++) {
+                if (source.facts.hasErrors(row)) {
+                    traces.set(find(source.facts.hash(row) + source.salt));
                 }
             }
         }
@@ -124,7 +124,7 @@ public final class FragmentJoin {
     /** Returns whether any fragment of a trace overlaps a time range, without allocating. */
     public boolean overlaps(int trace, long startSecond, long endSecond) {
         for (int one = lastFragment[trace]; one >= 0; one = fragmentBefore[one]) {
-            if (sources.get(sourceOf[one]).rows.overlaps(rowOf[one], startSecond, endSecond)) {
+            if (sources.get(sourceOf[one]).facts.overlaps(rowOf[one], startSecond, endSecond)) {
                 return true;
             }
         }
@@ -168,18 +168,18 @@ public final class FragmentJoin {
         if (one.top().isRoot() != other.top().isRoot()) {
             return one.top().isRoot();
         }
-        long earlier = other.rows().second(other.row) - one.rows().second(one.row);
+        long earlier = other.facts().second(other.row) - one.facts().second(one.row);
         boolean isConsumer = one.top().kind() == SpanKind.CONSUMER;
         if (earlier == 0 && isConsumer != (other.top().kind() == SpanKind.CONSUMER)) {
             return !isConsumer;
         }
-        return earlier != 0 ? earlier > 0 : one.rows().bin(one.row) > other.rows().bin(other.row);
+        return earlier != 0 ? earlier > 0 : one.facts().bin(one.row) > other.facts().bin(other.row);
     }
 
     /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
         return keys.memoryBytes()
                 + (long) Integer.BYTES * (lastFragment.length + 3L * fragmentBefore.length)
-                + sources.stream().mapToLong(source -> source.rows.memoryBytes()).sum();
+                + sources.stream().mapToLong(source -> source.facts.memoryBytes()).sum();
     }
 }

@@ -93,14 +93,14 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
 
     /** Returns the trace of all its fragments, with the outcome that follows from their rows. */
     public static JoinedTrace of(List<FragmentJoin.Fragment> fragments) {
-        boolean hasErrors = fragments.stream().anyMatch(one -> one.rows().hasErrors(one.row()));
+        boolean hasErrors = fragments.stream().anyMatch(one -> one.facts().hasErrors(one.row()));
         return new JoinedTrace(
                 fragments, hasErrors ? Judgement.of(fragments, false) : Judgement.NO_ERRORS);
     }
 
     @Override
-    public TraceFacts rows() {
-        return fragments.getFirst().rows();
+    public TraceFacts facts() {
+        return fragments.getFirst().facts();
     }
 
     @Override
@@ -124,7 +124,7 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
      */
     @Override
     public boolean isBackground() {
-        return rows().isBackground(row())
+        return facts().isBackground(row())
                 && fragments.stream()
                         .skip(1)
                         .filter(fragment -> !fragment.isOnlyLogged())
@@ -149,7 +149,7 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
     public int spanCount() {
         int spans = 0;
         for (FragmentJoin.Fragment fragment : fragments) {
-            spans += fragment.rows().spanCount(fragment.row());
+            spans += fragment.facts().spanCount(fragment.row());
         }
         return spans;
     }
@@ -162,7 +162,7 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
      */
     @Override
     public SpanDimensions name() {
-        SpanDimensions own = rows().name(row());
+        SpanDimensions own = facts().name(row());
         if (own != null
                 || fragments.size() < 2
                 || !OperationNamer.isOnlyMethod(top().operation())) {
@@ -178,19 +178,20 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
         return below.top().kind() == SpanKind.SERVER
                         && !OperationNamer.isOnlyMethod(below.top().operation())
                 ? below.top()
-                : below.rows().name(below.row());
+                : below.facts().name(below.row());
     }
 
     private static int topDuration(FragmentJoin.Fragment fragment) {
-        return fragment.rows().boundarySpans(fragment.row()).stream()
+        return fragment.facts().boundarySpans(fragment.row()).stream()
                 .mapToInt(BoundarySpan::duration)
                 .max()
                 .orElse(0);
     }
 
     /** Returns whether this trace's spans in any one block overlap the time range. */
-    public boolean isIn(ReadWindow extent) {
-        return fragments.stream().anyMatch(fragment -> extent.has(fragment.rows(), fragment.row()));
+    public boolean isIn(ReadWindow window) {
+        return fragments.stream()
+                .anyMatch(fragment -> window.has(fragment.facts(), fragment.row()));
     }
 
     /**
@@ -200,7 +201,7 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
     public SourceId countedSource() {
         for (FragmentJoin.Fragment fragment :
                 errors().isEmpty() ? List.<FragmentJoin.Fragment>of() : fragments) {
-            if (fragment.rows().errors(fragment.row()).stream()
+            if (fragment.facts().errors(fragment.row()).stream()
                     .anyMatch(error -> error.spanId() == errors().getFirst().spanId())) {
                 return fragment.source().source();
             }
@@ -219,6 +220,6 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
      */
     public Stream<ErrorFact> errorsOfFragments() {
         return fragments.stream()
-                .flatMap(fragment -> fragment.rows().errors(fragment.row()).stream());
+                .flatMap(fragment -> fragment.facts().errors(fragment.row()).stream());
     }
 }

@@ -32,7 +32,7 @@ public final class OrphanParents {
     public OrphanParents(List<FragmentJoin.Fragment> fragments) {
         for (int fragment = 0; fragment < fragments.size(); fragment++) {
             for (BoundarySpan span :
-                    fragments.get(fragment).rows().boundarySpans(fragments.get(fragment).row())) {
+                    fragments.get(fragment).facts().boundarySpans(fragments.get(fragment).row())) {
                 (!span.isOrphan() ? parents : span.type().isLoggedException() ? logged : orphans)
                         .add(new Orphan(fragment, span));
             }

@@ -50,13 +50,13 @@ public final class CallTreeBuilder {
 
     /**
      * The spans that a sampled trace has in one block, or in one batch of recent data. Row {@code
-     * row} of {@code rows} has a summary of these spans, and the spans themselves begin at index
+     * row} of {@code facts} has a summary of these spans, and the spans themselves begin at index
      * {@code firstSpan} of {@code spans}.
      */
-    public record Fragment(TraceFacts rows, int row, SpanFacts spans, int firstSpan) {
+    public record Fragment(TraceFacts facts, int row, SpanFacts spans, int firstSpan) {
         /** Returns these spans as a whole trace, for a trace that has no spans in other blocks. */
         public CountedTrace asWhole() {
-            return new WholeTrace(rows, row);
+            return new WholeTrace(facts, row);
         }
     }
 
@@ -101,19 +101,19 @@ public final class CallTreeBuilder {
     private void addNodes(Fragment fragment) {
         SpanFacts spans = fragment.spans;
         int from = fragment.firstSpan;
-        int to = from + fragment.rows.spanCount(fragment.row);
+        int to = from + fragment.facts.spanCount(fragment.row);
         long firstSecond = IntStream.range(from, to).mapToLong(spans::second).min().orElse(0);
         long start =
-                (fragment.rows.second(fragment.row) + firstSecond) * SECOND
+                (fragment.facts.second(fragment.row) + firstSecond) * SECOND
                         + (from < to ? spans.nanosInSecond(from) : 0);
         Map<Integer, Integer> missing = new HashMap<>();
-        fragment.rows
+        fragment.facts
                 .boundarySpans(fragment.row)
                 .forEach(orphan -> missing.put(orphan.id(), orphan.parentId()));
         int base = nodes.size() - from;
         for (int span = from; span < to; span++) {
             Node node = new Node();
-            node.type = fragment.rows.spanType(spans.type(span));
+            node.type = fragment.facts.spanType(spans.type(span));
             node.id = spans.id(span);
             node.missingParent = spans.parent(span) < 0 ? missing.getOrDefault(node.id, 0) : 0;
             node.startNanos = start + spans.offsetNanos(span);

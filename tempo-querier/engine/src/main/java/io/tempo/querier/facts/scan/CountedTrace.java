@@ -16,9 +16,9 @@ public interface CountedTrace {
     /**
      * Returns the trace summaries of the row group that holds this trace's root (or topmost) span.
      */
-    TraceFacts rows();
+    TraceFacts facts();
 
-    /** Returns this trace's row number in {@link #rows}. */
+    /** Returns this trace's row number in {@link #facts}. */
     int row();
 
     Outcome outcome();
@@ -52,11 +52,11 @@ public interface CountedTrace {
      * below it whose route or operation names the request; otherwise null.
      */
     default SpanDimensions name() {
-        return rows().name(row());
+        return facts().name(row());
     }
 
     /** Returns the span type of the root, or of the topmost span if the root is missing. */
     default SpanDimensions top() {
-        return rows().spanType(rows().top(row()));
+        return facts().spanType(facts().top(row()));
     }
 }

@@ -94,10 +94,10 @@ public interface FactSource {
      * a fair sample. This is false for ids that begin with a timestamp or that count up.
      */
     default boolean hasRandomIds() throws IOException {
-        TraceFacts rows = traces();
-        double tolerance = 0.02 + 2 / Math.sqrt(Math.max(1, rows.size()));
-        for (int row = 0; row < rows.size(); row += 1 + rows.size() / 64) {
-            if (Math.abs(TraceFacts.shareOf(rows.hash(row)) - positionOf(row)) > tolerance) {
+        TraceFacts facts = traces();
+        double tolerance = 0.02 + 2 / Math.sqrt(Math.max(1, facts.size()));
+        for (int row = 0; row < facts.size(); row += 1 + facts.size() / 64) {
+            if (Math.abs(TraceFacts.shareOf(facts.hash(row)) - positionOf(row)) > tolerance) {
                 return false;
             }
         }

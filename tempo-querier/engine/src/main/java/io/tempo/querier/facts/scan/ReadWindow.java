@@ -25,7 +25,7 @@ public record ReadWindow(
         return new ReadWindow(start, end, reachSeconds, share, onlyErrors);
     }
 
-    /** Returns a copy that looks at most so many seconds beyond its time range. */
+    /** Returns a copy that looks at most this many seconds beyond its time range. */
     public ReadWindow reachingAtMost(long seconds) {
         return new ReadWindow(
                 startSecond, endSecond, Math.min(reachSeconds, seconds), share, onlyErrors);
@@ -55,26 +55,26 @@ public record ReadWindow(
      * must also be in that sample. Random trace ids decide this, so that all blocks with spans of
      * one trace agree; with other ids, each block reads its first traces.
      */
-    public IntPredicate readIn(FactSource source, TraceFacts rows) throws IOException {
+    public IntPredicate readIn(FactSource source, TraceFacts facts) throws IOException {
         if (share >= 1) {
-            return row -> isNear(rows, row);
+            return row -> isNear(facts, row);
         }
         if (onlyErrors) {
-            return row -> TraceFacts.randomShareOf(rows.hash(row)) < share && isNear(rows, row);
+            return row -> TraceFacts.randomShareOf(facts.hash(row)) < share && isNear(facts, row);
         }
         if (source.hasRandomIds()) {
-            return row -> TraceFacts.shareOf(rows.hash(row)) < share && isNear(rows, row);
+            return row -> TraceFacts.shareOf(facts.hash(row)) < share && isNear(facts, row);
         }
         double first = source.positionOf(0);
         double step = source.positionOf(1) - first;
-        return row -> first + row * step < share && isNear(rows, row);
+        return row -> first + row * step < share && isNear(facts, row);
     }
 
-    private boolean isNear(TraceFacts rows, int row) {
-        return rows.overlaps(row, startSecond - reachSeconds, endSecond + reachSeconds);
+    private boolean isNear(TraceFacts facts, int row) {
+        return facts.overlaps(row, startSecond - reachSeconds, endSecond + reachSeconds);
     }
 
-    public boolean has(TraceFacts rows, int row) {
-        return rows.overlaps(row, startSecond, endSecond);
+    public boolean has(TraceFacts facts, int row) {
+        return facts.overlaps(row, startSecond, endSecond);
     }
 }

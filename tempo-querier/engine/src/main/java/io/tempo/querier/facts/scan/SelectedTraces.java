@@ -19,14 +19,14 @@ import java.util.function.IntPredicate;
  *     was tested
  */
 public record SelectedTraces(
-        ReadWindow extent,
+        ReadWindow window,
         String filter,
         KeyBloomFilter split,
         HashIndex selected,
         double splitWeight) {
     /** Selects all traces of a range, without a filter. */
-    public static SelectedTraces ofAll(ReadWindow extent, KeyBloomFilter split) {
-        return new SelectedTraces(extent, "", split, new HashIndex(0), 1);
+    public static SelectedTraces ofAll(ReadWindow window, KeyBloomFilter split) {
+        return new SelectedTraces(window, "", split, new HashIndex(0), 1);
     }
 
     /** Returns this selection for some of the traces of its extent. */
@@ -39,7 +39,7 @@ public record SelectedTraces(
      * above 1 if only a sample of them was read, or tested against the filter.
      */
     public double weightOfSplit() {
-        return splitWeight / extent.share();
+        return splitWeight / window.share();
     }
 
     /**
@@ -66,28 +66,28 @@ public record SelectedTraces(
      * whether they pass the filter or not.
      */
     public Rows divide(FactSource source) throws IOException {
-        TraceFacts rows = extent.rowsOf(source);
-        IntPredicate isRead = extent.readIn(source, rows);
+        TraceFacts facts = window.rowsOf(source);
+        IntPredicate isRead = window.readIn(source, facts);
         BitSet whole = new BitSet();
         BitSet fragments = new BitSet();
         long salt = source.salt();
-        for (int row = 0; row < rows.size(); row++) {
+        for (int row = 0; row < facts.size(); row++) {
             if (!isRead.test(row)) {
                 continue;
             }
             // Also check for spans whose parent is missing, since one may have arrived after the
             // Bloom filter "split" was built.
-            if (rows.hasBoundarySpans(row)
-                    || (!split.isEmpty() && split.mayHave(rows.hash(row) + salt))) {
+            if (facts.hasBoundarySpans(row)
+                    || (!split.isEmpty() && split.mayHave(facts.hash(row) + salt))) {
                 fragments.set(row);
-            } else if (extent.has(rows, row)) {
+            } else if (window.has(facts, row)) {
                 whole.set(row);
             }
         }
         if (!filter.isEmpty() && !whole.isEmpty()) {
             whole.and(source.matching(filter));
         }
-        return new Rows(rows, whole, fragments);
+        return new Rows(facts, whole, fragments);
     }
 
     /**

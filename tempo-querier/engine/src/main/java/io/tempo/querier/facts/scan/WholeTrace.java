@@ -9,20 +9,20 @@ import java.util.List;
 /**
  * A trace that has all its spans in one block, so that one row of {@link TraceFacts} describes it.
  */
-public record WholeTrace(TraceFacts rows, int row) implements CountedTrace {
+public record WholeTrace(TraceFacts facts, int row) implements CountedTrace {
     @Override
     public Outcome outcome() {
-        return rows.hasErrors(row) && isBackground() ? Outcome.BACKGROUND : rows.outcome(row);
+        return facts.hasErrors(row) && isBackground() ? Outcome.BACKGROUND : facts.outcome(row);
     }
 
     @Override
     public List<ErrorFact> errors() {
-        return rows.errors(row);
+        return facts.errors(row);
     }
 
     @Override
     public boolean isBackground() {
-        return rows.isBackground(row);
+        return facts.isBackground(row);
     }
 
     @Override
@@ -37,6 +37,6 @@ public record WholeTrace(TraceFacts rows, int row) implements CountedTrace {
 
     @Override
     public int spanCount() {
-        return rows.spanCount(row);
+        return facts.spanCount(row);
     }
 }

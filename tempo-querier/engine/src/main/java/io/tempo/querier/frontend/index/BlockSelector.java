@@ -47,7 +47,7 @@ import java.util.function.Supplier;
  */
 public final class BlockSelector {
 
-    /** At most so many blocks are scanned only because their rollups have too few exemplars. */
+    /** At most this many blocks are scanned only because their rollups have too few exemplars. */
     private static final int MAX_SCANS_FOR_EXEMPLARS = 4;
 
     /** The most blocks whose own index is asked for the tag values that their day file lacks. */
@@ -102,9 +102,9 @@ public final class BlockSelector {
     }
 
     /** Tells those of some blocks that may meet a condition, at any time. */
-    public Predicate<BlockMeta> mayMeet(List<BlockMeta> blocks, IndexPredicate condition)
+    public Predicate<BlockMeta> mayMeet(List<BlockMeta> blocks, IndexPredicate predicate)
             throws InterruptedException {
-        return mayMatch(blocks, new IndexQuery.Match(Window.NONE, condition));
+        return mayMatch(blocks, new IndexQuery.Match(Window.NONE, predicate));
     }
 
     /** Tells those of some blocks that may have traces between two times, in unix nanoseconds. */
@@ -174,7 +174,7 @@ public final class BlockSelector {
         run(selection, selection.toAsk(), new IndexQuery.OtherTags(task, known.get()), _ -> {});
     }
 
-    /** Up to so many blocks, spread evenly over time. */
+    /** Up to this many blocks, spread evenly over time. */
     private static Set<BlockMeta> spread(List<BlockMeta> blocks, int most) {
         List<BlockMeta> byTime = new ArrayList<>(blocks);
         byTime.sort(

@@ -37,7 +37,7 @@ public final class JoinPlanner {
     public static final int TRACES_PER_JOB = 2_048;
 
     /**
-     * Each job costs requests to all its sources, so many small blocks are divided by time first.
+     * Each job costs requests to all its sources, this many small blocks are divided by time first.
      */
     private static final int SOURCES_PER_JOB = 16;
 

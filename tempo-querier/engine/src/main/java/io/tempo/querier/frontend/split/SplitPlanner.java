@@ -100,8 +100,8 @@ final class SplitPlanner {
         }
         List<BlockMeta> blocks =
                 fragmentSources.stream().flatMap(source -> source.stored().stream()).toList();
-        for (IndexPredicate condition : conditions()) {
-            Predicate<BlockMeta> passes = context.selector().mayMeet(blocks, condition);
+        for (IndexPredicate predicate : conditions()) {
+            Predicate<BlockMeta> passes = context.selector().mayMeet(blocks, predicate);
             List<SourceSlice> left =
                     where(source -> source.stored().map(passes::test).orElse(true));
             targets = left.size() < targets.size() ? left : targets;
@@ -129,7 +129,7 @@ final class SplitPlanner {
                 ? List.of()
                 : task.fragmentFilters().stream()
                         .map(IndexPredicates::of)
-                        .filter(condition -> !condition.equals(IndexPredicate.ALWAYS))
+                        .filter(predicate -> !predicate.equals(IndexPredicate.ALWAYS))
                         .limit(MAX_FILTERS)
                         .toList();
     }

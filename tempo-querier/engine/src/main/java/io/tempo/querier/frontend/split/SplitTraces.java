@@ -50,7 +50,7 @@ public final class SplitTraces {
     /** An id is in the scan of its source and in a job that joins it. */
     private static final long FRAGMENT_BYTES = 2L * TraceId.BYTES;
 
-    /** The results of so many jobs show how many more fit in a round. */
+    /** The results of this many jobs show how many more fit in a round. */
     private static final int FIRST_JOBS = 16;
 
     private final SplitContext context;

@@ -123,7 +123,7 @@ public record TimeGrid(long firstSecond, int coarseSteps, int stepSeconds, int s
         return coarseSteps + (int) Math.floorDiv(since, length);
     }
 
-    /** Returns the step that contains the time so many seconds before the start of a step. */
+    /** Returns the step that contains the time this many seconds before the start of a step. */
     public int stepBefore(int step, long seconds) {
         return stepOf(second(step) - seconds);
     }
