@@ -38,10 +38,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Kafka does not accept spans: {{ $labels.reason }}"
+      # Kafka keeps the partitions of a stopped live-store for its session timeout, so the readers are counted too.
       - alert: TempoPartitionWithoutLiveStore
         expr: >-
           max by (job) (tempo_partition_ring_partitions{state="Pending"}) > 0
-        for: 5m
+          or max by (job, namespace) (tempo_partition_ring_partitions{state="Active"}) > on (namespace) group_left () (
+            count by (namespace) (count by (namespace, partition) (tempo_live_store_partition_owned == 1))
+            or 0 * count by (namespace) (last_over_time(tempo_live_store_partition_owned[15m])))
+        for: 2m
         labels: {severity: critical}
         annotations:
           summary: "Partitions have no live-store, so queries lack recent spans"

@@ -50,8 +50,11 @@ defaults:
   # If true, the chart does not set replicas, so that an upgrade does not undo the work of your autoscaler.
   autoscaled: false
   cpu: ""       # default: 1 for single and peers, 250m for a component
+  # Without a limit, compaction runs only one job while the node is busy, whatever cpu requests.
+  cpuLimit: ""
   memory: ""    # default: 2Gi for single and peers, 1Gi for a component that names none below
-  ephemeralStorage: 1Gi    # requested for scratch files
+  # For scratch files; a compaction in a bucket takes up to 3Gi.
+  ephemeralStorage: ""    # default: 4Gi for single and peers, 1Gi for a component that names none below
   podLabels: {}
   env: []
   podAnnotations: {}

@@ -28,7 +28,12 @@ distributor:
   receivers:
     otlp:
       protocols:
-        grpc: {endpoint: "0.0.0.0:4317"}
+        grpc:
+          endpoint: "0.0.0.0:4317"
+          {{- if ne .Values.mode "single" }}
+          # Otherwise senders never reconnect, and new pods get no traffic.
+          keepalive: {server_parameters: {max_connection_age: 5m}}
+          {{- end }}
         http: {endpoint: "0.0.0.0:4318"}
 storage:
   trace:

@@ -25,6 +25,29 @@
     {{- fail (append $steps (printf "upgrade with --set confirmChange=%s" $to) | join "\n- ") }}
   {{- end }}
 {{- end }}
+{{- /* A live-store that stops keeps its partitions for session_timeout, so another zone must serve them meanwhile. */}}
+{{- if and (eq .Values.mode "components") (not (dig "live_store" "remove_owner_on_shutdown" true (dig "config" "data" "tempo.yaml" "" $installed | fromYaml))) }}
+  {{- $running := list }}
+  {{- $shrinking := list }}
+  {{- range $zone, $workload := dig "zones" dict $installed }}
+    {{- $pods := dig "spec" "replicas" 0 $workload | int }}
+    {{- $pod := mergeOverwrite (deepCopy $.Values.defaults) (get $.Values.components $zone) }}
+    {{- if gt $pods 0 }}
+      {{- $running = append $running $zone }}
+      {{- if lt (ternary 1 $pod.replicas $pod.autoscaled | int) $pods }}
+        {{- $shrinking = append $shrinking $zone }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+  {{- if and (gt (len $running) 1) (eq (len $running) (len $shrinking)) }}
+    {{- fail (list
+        (printf "this upgrade removes live-stores from all zones (%s), which would hide recent spans for minutes. Instead:" (join ", " $shrinking))
+        (printf "lower only components.%s.replicas" (first $shrinking))
+        "wait until live_store.session_timeout (5 minutes) has passed, and the zone's tempo_ingest_group_partition_lag is low again"
+        "lower the replicas of the next zone"
+      | join "\n- ") }}
+  {{- end }}
+{{- end }}
 {{- if and .Values.persistence.enabled (ne .Values.mode "components") }}
   {{- $size := .Values.persistence.size }}
   {{- range dig "workload" "spec" "volumeClaimTemplates" list $installed }}

@@ -26,8 +26,15 @@
 {{- if and $pod.autoscaled (eq $.Values.mode "single") }}
   {{- fail "mode single has one pod and cannot be autoscaled: use mode peers" }}
 {{- end }}
+{{- if and $pod.autoscaled (eq $target "live-store") (not (dig "live_store" "remove_owner_on_shutdown" true (include "tempo.config" $ | fromYaml))) }}
+  {{- fail (printf "%s cannot be autoscaled: a removed live-store keeps its partitions for minutes, which hides recent spans if the other zone shrinks too. Set components.%s.autoscaled to false and change its replicas, or set config.live_store.remove_owner_on_shutdown to true" $name $name) }}
+{{- end }}
 {{- $cpu := $pod.cpu | default (eq $target "all" | ternary "1" "250m") }}
 {{- $memory := $pod.memory | default (eq $target "all" | ternary "2Gi" "1Gi") }}
+{{- $scratch := $pod.ephemeralStorage }}
+{{- if eq (toString $scratch) "" }}
+  {{- $scratch = eq $target "all" | ternary "4Gi" "1Gi" }}
+{{- end }}
 {{- $persistent := and (eq $target "all") $.Values.persistence.enabled }}
 ---
 apiVersion: apps/v1
@@ -111,8 +118,8 @@ spec:
             timeoutSeconds: 10
             failureThreshold: 6
           resources:
-            requests: {cpu: {{ quote $cpu }}, memory: {{ $memory }}, ephemeral-storage: {{ $pod.ephemeralStorage | default 0 }}}
-            limits: {memory: {{ $memory }}}
+            requests: {cpu: {{ quote $cpu }}, memory: {{ $memory }}, ephemeral-storage: {{ $scratch | default 0 }}}
+            limits: {memory: {{ $memory }}{{ with $pod.cpuLimit }}, cpu: {{ quote . }}{{ end }}}
       volumes:
         - {name: config, configMap: {name: {{ include "tempo.configName" $ }}}}
         {{- include "tempo.volumes" $ | nindent 8 }}

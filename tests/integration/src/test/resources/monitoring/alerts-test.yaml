@@ -59,3 +59,18 @@ tests:
           - {labels: '{alertname="TempoPeerSpansLost"}', value: 1}
           - {labels: '{alertname="TempoPartitionNotStored"}', value: 1}
       - {expr: ALERTS, eval_time: 2h, exp_samples: []}
+  # Kafka still assigns both partitions. Zone a loses the reader of partition 1, then zone b does, then all readers stop.
+  - interval: 1m
+    input_series:
+      - {series: 'tempo_partition_ring_partitions{job="querier", state="Active"}', values: 2x60}
+      - {series: 'tempo_partition_ring_partitions{job="querier", state="Pending"}', values: 0x60}
+      - {series: 'tempo_live_store_partition_owned{job="live", zone="a", partition="0"}', values: 1x39 stale}
+      - {series: 'tempo_live_store_partition_owned{job="live", zone="a", partition="1"}', values: 1x9 stale}
+      - {series: 'tempo_live_store_partition_owned{job="live", zone="b", partition="1"}', values: 1x19 stale _x4 1x14 stale}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 15m, exp_samples: []}
+      - expr: &without count(ALERTS{alertname="TempoPartitionWithoutLiveStore", alertstate="firing"})
+        eval_time: 23m
+        exp_samples: [{labels: '{}', value: 1}]
+      - {expr: ALERTS, eval_time: 35m, exp_samples: []}
+      - {expr: *without, eval_time: 44m, exp_samples: [{labels: '{}', value: 1}]}

@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.within;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.counts.CountKey;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.traceql.metrics.TimeAxis;
@@ -30,8 +31,13 @@ import io.tempo.querier.diagnosis.map.ServiceMap;
 import io.tempo.querier.diagnosis.requests.RequestReport;
 import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.diagnosis.requests.SamplingReport;
+import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.facts.FactQuery;
+import io.tempo.querier.facts.ListOrphans;
+import io.tempo.querier.facts.ReadFragments;
 import io.tempo.querier.frontend.IndexKit;
 import io.tempo.querier.frontend.MetricsAnswer;
+import io.tempo.querier.job.Job;
 import io.tempo.querier.plan.ReadBudget;
 
 import org.junit.jupiter.api.BeforeAll;
@@ -44,7 +50,9 @@ import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /** The pages of the UI over two weeks with more blocks than they may ask. */
 class LongRangeTest {
@@ -303,6 +311,39 @@ class LongRangeTest {
                                 assertThat(edge.failed())
                                         .isCloseTo(counted.failed(), withinPercentage(40));
                             });
+        }
+    }
+
+    @Test
+    void requestsShareAJoinWhicheverListedItsOrphans() throws Exception {
+        DiagnosisFilter hours =
+                LongRangeKit.ALL.during(LongRangeKit.OUTAGE, LongRangeKit.OUTAGE + 30_000);
+        LongRangeKit own = new LongRangeKit(60, 300);
+        own.index.resultCacheBytes = 0;
+        Queue<FactQuery> asked = new ConcurrentLinkedQueue<>();
+        own.index.onJob(
+                job -> {
+                    if (job instanceof Job.Facts facts) {
+                        asked.add(facts.task().question());
+                    }
+                });
+        try (IndexKit.Server server = own.index.server()) {
+            own.ask(
+                    server,
+                    ReadBudget.DEFAULT,
+                    session -> {
+                        FilteredTraces traces =
+                                FilteredTraces.of(session, hours, 60, CountKey.Kind.REQUEST);
+                        return List.of(traces.isExact(), traces.countTable());
+                    });
+            assertThat(asked).hasAtLeastOneElementOfType(ListOrphans.class);
+            asked.clear();
+
+            own.ask(server, ReadBudget.DEFAULT, session -> Requests.count(session, hours, 60));
+
+            assertThat(asked)
+                    .isNotEmpty()
+                    .doesNotHaveAnyElementsOfTypes(ListOrphans.class, ReadFragments.class);
         }
     }
 

@@ -128,6 +128,7 @@ final class QueryRunTest {
         }
         query.join();
         assertThat(waiting.value()).isZero();
+        assertThat(registry.get("tempo_query_frontend_job_seconds_total").counter().count()).as("outlasts the query").isPositive();
     }
 
     /** A result of 0.75 MiB: one may wait in the memory for results, two may not. */

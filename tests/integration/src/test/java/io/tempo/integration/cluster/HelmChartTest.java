@@ -157,6 +157,40 @@ class HelmChartTest {
     }
 
     @Test
+    void liveStoresShrinkInOneZoneAtATime() throws Exception {
+        assertThatThrownBy(() -> renderComponents("live-store-zone-a: {autoscaled: true}"))
+                .hasMessageContaining("cannot be autoscaled");
+        renderComponents("live-store-zone-a: {autoscaled: true}, live-store-zone-b: {replicas: 0}");
+        renderComponents("live-store-zone-a: {replicas: 2}, live-store-zone-b: {replicas: 2}");
+        installed(
+                Map.of(
+                        "config",
+                        objects.get("ConfigMap/t"),
+                        "zones",
+                        Map.of(
+                                "live-store-zone-a",
+                                objects.get("StatefulSet/t-live-store-zone-a"),
+                                "live-store-zone-b",
+                                objects.get("StatefulSet/t-live-store-zone-b"))));
+
+        assertThatThrownBy(() -> renderComponents(""))
+                .hasMessageContainingAll(
+                        "all zones", "lower only components.live-store-zone-a.replicas");
+        renderComponents("live-store-zone-b: {replicas: 2}");
+        assertThat(objects.get("StatefulSet/t-live-store-zone-a").at("/spec/replicas").asInt())
+                .isOne();
+    }
+
+    @Test
+    void resourcesFitCompaction() throws Exception {
+        render("single: {cpuLimit: 2}");
+
+        JsonNode resources = pods.getFirst().template.findValue("resources");
+        assertThat(resources.at("/requests/ephemeral-storage").asText()).isEqualTo("4Gi");
+        assertThat(resources.at("/limits/cpu").asText()).isEqualTo("2");
+    }
+
+    @Test
     void aModeSaysWhatItLacks() {
         assertThatThrownBy(() -> render("mode: peers")).hasMessageContaining("needs a bucket");
         assertThatThrownBy(() -> render("mode: all"))

@@ -14,6 +14,7 @@ import io.tempo.core.storage.VersionedObject;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
@@ -37,6 +39,8 @@ import java.util.stream.IntStream;
 public abstract class BucketStore implements ObjectStore {
 
     private static final Logger LOG = LoggerFactory.getLogger(BucketStore.class);
+
+    private final AtomicBoolean hasRefusedBatch = new AtomicBoolean();
 
     private final Bucket bucket;
     private final BucketSettings settings;
@@ -222,7 +226,10 @@ public abstract class BucketStore implements ObjectStore {
                     Bucket.READ_LIMIT,
                     (from, _) -> from.deleteBatch(names));
         } catch (IOException e) {
-            LOG.debug("deleting objects one by one: {}", e.getMessage());
+            LOG.atLevel(hasRefusedBatch.getAndSet(true) ? Level.DEBUG : Level.INFO)
+                    .log(
+                            "a batch delete failed, so objects are deleted one by one: {}",
+                            e.getMessage());
             return Set.of();
         }
     }

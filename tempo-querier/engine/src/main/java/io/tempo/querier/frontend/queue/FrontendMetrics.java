@@ -25,6 +25,7 @@ public final class FrontendMetrics {
     private final Timer queueDuration;
     private final Counter partialAnswers;
     private final DistributionSummary retries;
+    private final Counter jobSeconds;
 
     /** Metrics in a registry. */
     public FrontendMetrics(MeterRegistry registry) {
@@ -41,6 +42,10 @@ public final class FrontendMetrics {
                 Counter.builder("tempo_query_frontend_partial_answers_total")
                         .description("Queries that could not read all blocks or recent data.")
                         .register(registry);
+        this.jobSeconds =
+                Counter.builder("tempo_query_frontend_job_seconds_total")
+                        .description("Time that jobs have spent in queriers. Its rate is the load by which to scale them.")
+                        .register(registry);
         this.retries =
                 DistributionSummary.builder("tempo_query_frontend_retries")
                         .description("Job retries per query.")
@@ -52,6 +57,10 @@ public final class FrontendMetrics {
         Gauge.builder("tempo_query_frontend_waiting_jobs", jobs::getAsInt)
                 .description("Jobs that wait for a querier.")
                 .register(registry);
+    }
+
+    void jobEnded(long nanos) {
+        jobSeconds.increment(nanos / 1e9);
     }
 
     void connectedSlots(int count) {

@@ -391,6 +391,7 @@ public final class JobQueue implements AutoCloseable {
                 busy--;
                 scanning -= scan ? 1 : 0;
             }
+            metrics.jobEnded(nanos);
             wakeUp();
         }
 
