@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.IntSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SequencedMap;
@@ -32,6 +33,9 @@ public final class SpanTable implements TraceTable {
     /** Of each scope. A column takes 9 bytes for each owner, also for those without the key. */
     private static final int MAX_ATTRIBUTE_COLUMNS = 16;
 
+    /** Reading spans in the order of arrival is about this much faster than by trace. */
+    private static final long MAX_RANGE_PER_SPAN = 3;
+
     /** Stands for the id of a key that no owner has. */
     private static final int NO_KEY = -1;
 
@@ -49,7 +53,10 @@ public final class SpanTable implements TraceTable {
     private int[] spanResource;
     private int[] spanScope;
 
-    /** By ordinal of the columns: the row of a span plus one; 0 if it repeats another. */
+    /** The lowest ordinal of the columns that is in the table. */
+    private int firstSpan;
+
+    /** By ordinal from {@link #firstSpan}: the row of a span plus one; 0 if it has no row. */
     private int[] spanRows;
 
     private int[] spanEventStart;
@@ -372,8 +379,8 @@ public final class SpanTable implements TraceTable {
 
     private AttributeColumn loadAttribute(AttributeScope scope, int key) {
         AttributeColumn column =
-                scope == AttributeScope.SPAN && hasAllSpans()
-                        ? pickOfAllSpans(key)
+                scope == AttributeScope.SPAN && hasMostSpansOfARange()
+                        ? pickInArrivalOrder(key)
                         : pick(attributesOf(scope), key, owners(scope));
         if (isServiceName(scope, key)) {
             nameServices(column);
@@ -400,28 +407,39 @@ public final class SpanTable implements TraceTable {
         return layout.spanCount + layout.duplicateSpans == c.spanCount;
     }
 
-    /** As {@link #pick}, in one pass over the keys, which is faster than a loop for each span. */
-    private AttributeColumn pickOfAllSpans(int key) {
+    /** Whether the spans arrived close together, as those of a segment or of a piece of it do. */
+    private boolean hasMostSpansOfARange() {
         if (spanRows == null) {
-            spanRows = new int[c.spanCount];
-            for (int row = 0; row < layout.spanCount; row++) {
-                spanRows[layout.spans[row]] = row + 1;
+            IntSummaryStatistics range =
+                    Arrays.stream(layout.spans, 0, layout.spanCount).summaryStatistics();
+            long length = (long) range.getMax() - range.getMin() + 1;
+            boolean isDense =
+                    layout.spanCount > 0 && length <= MAX_RANGE_PER_SPAN * layout.spanCount;
+            firstSpan = range.getMin();
+            spanRows = new int[isDense ? (int) length : 0];
+            for (int row = 0; isDense && row < layout.spanCount; row++) {
+                spanRows[layout.spans[row] - firstSpan] = row + 1;
             }
         }
+        return spanRows.length > 0;
+    }
+
+    /** As {@link #pick}, in one pass over the keys, which is faster than a loop for each span. */
+    private AttributeColumn pickInArrivalOrder(int key) {
         AttributeColumns a = c.spanAttributes;
         int[] keys = a.key();
         int[] start = a.start();
-        int entries = start[c.spanCount];
+        int entries = start[firstSpan + spanRows.length];
         byte[] types = new byte[layout.spanCount];
         long[] values = new long[layout.spanCount];
-        int span = 0;
-        for (int e = next(keys, key, 0, entries);
+        int span = firstSpan;
+        for (int e = next(keys, key, start[firstSpan], entries);
                 e < entries;
                 e = next(keys, key, e + 1, entries)) {
             while (start[span + 1] <= e) {
                 span++;
             }
-            int row = spanRows[span] - 1;
+            int row = spanRows[span - firstSpan] - 1;
             if (row >= 0) {
                 types[row] = a.type()[e];
                 values[row] = a.value()[e];
