@@ -13,12 +13,12 @@ import java.util.Arrays;
  * OtlpScanner}.
  *
  * <p>Spans tend to have the same keys in the same order, so the key is first compared with the one
- * that was last seen at the same position; only if it differs is it looked up.
+ * that last followed the key before it; only if it differs is it looked up.
  */
 final class AttributeDecoder {
 
-    /** Positions whose last key is remembered. */
-    private static final int REMEMBERED = 32;
+    /** Slots for the keys that followed another; a power of two. */
+    private static final int REMEMBERED = 256;
 
     private static final int KEY_TAG = 1 << 3 | MessageType.BYTES;
     private static final int VALUE_TAG = 2 << 3 | MessageType.BYTES;
@@ -135,17 +135,18 @@ final class AttributeDecoder {
     }
 
     private int key(int from, int length, int position) {
-        if (position < 0 || position >= REMEMBERED) {
+        if (position < 0) {
             return internKey(from, length);
         }
-        int last = lastOffset[position];
-        if (lastLength[position] == length && ByteRanges.equal(bytes, from, bytes, last, length)) {
-            return lastKey[position];
+        int slot = position == 0 ? 0 : key & (REMEMBERED - 1);
+        int last = lastOffset[slot];
+        if (lastLength[slot] == length && ByteRanges.equal(bytes, from, bytes, last, length)) {
+            return lastKey[slot];
         }
         int id = internKey(from, length);
-        lastOffset[position] = from;
-        lastLength[position] = length;
-        lastKey[position] = id;
+        lastOffset[slot] = from;
+        lastLength[slot] = length;
+        lastKey[slot] = id;
         return id;
     }
 

@@ -202,49 +202,48 @@ public final class Statements {
     /** This runs for nearly every database span, so it allocates nothing for each word. */
     private static String withoutValues(String sql) {
         // No token gets longer.
-        StringBuilder out = new StringBuilder(sql.length());
+        char[] out = new char[sql.length()];
+        int size = 0;
         boolean escapes = hasEscapes(sql);
         boolean inList = false;
         int at = 0;
         while (at < sql.length()) {
             char c = sql.charAt(at);
-            int end = afterSpace(sql, at);
+            char last = size == 0 ? ' ' : out[size - 1];
+            int end = isWordPart(c) ? at : afterSpace(sql, at);
             if (end > at) {
-                if (last(out) != ' ') {
-                    out.append(' ');
+                if (last != ' ') {
+                    out[size++] = ' ';
                 }
             } else if (c == '\''
-                    || (c == '"' && (inList || followsEquals(out)) && isLone(sql, at))) {
+                    || (c == '"' && (inList || followsEquals(out, size)) && isLone(sql, at))) {
                 end = afterQuoted(sql, at, escapes);
-                out.append('?');
+                out[size++] = '?';
             } else if ((c == '$' || c == '%') && (end = afterEnclosed(sql, at)) > at) {
-                out.append('?');
-            } else if (isWordPart(c) || beginsValue(sql, at, last(out))) {
+                out[size++] = '?';
+            } else if (isWordPart(c) || beginsValue(sql, at, last)) {
                 end = afterWord(sql, at);
                 if (isValue(sql, at, end)
-                        || (isAbsence(sql, at, end) && (inList || followsEquals(out)))) {
-                    out.append('?');
+                        || ((inList || followsEquals(out, size)) && isAbsence(sql, at, end))) {
+                    out[size++] = '?';
                 } else if (end > at + 1 || charAt(sql, end) != '\'') {
                     // A single letter before a quote belongs to the value, as in N'text'.
-                    out.append(sql, at, end);
+                    sql.getChars(at, end, out, size);
+                    size += end - at;
                     inList = beginsList(sql, at, end) || (inList && charAt(sql, end) == '(');
                 }
             } else {
                 end = at + 1;
-                out.append(c);
+                out[size++] = c;
             }
             at = end;
         }
-        return out.toString().strip();
+        return new String(out, 0, size).strip();
     }
 
     /** The character at a position; a space beyond the end. */
     private static char charAt(String sql, int at) {
         return at < sql.length() ? sql.charAt(at) : ' ';
-    }
-
-    private static char last(StringBuilder out) {
-        return out.isEmpty() ? ' ' : out.charAt(out.length() - 1);
     }
 
     /** The end of the white space or comment at a position; {@code at} if there is none. */
@@ -256,7 +255,7 @@ public final class Statements {
         if (c == '-' && charAt(sql, at + 1) == '-') {
             return after(sql, "\n", at);
         }
-        return Character.isWhitespace(c) ? at + 1 : at;
+        return c == ' ' || Character.isWhitespace(c) ? at + 1 : at;
     }
 
     /** The end of the {@link #ENCLOSED} value at a position; {@code at} if there is none. */
@@ -309,9 +308,9 @@ public final class Statements {
         return !sql.startsWith(".", afterQuoted(sql, opening, true));
     }
 
-    private static boolean followsEquals(StringBuilder out) {
-        int at = out.length() - 1;
-        return at > 0 && out.charAt(out.charAt(at) == ' ' ? at - 1 : at) == '=';
+    private static boolean followsEquals(char[] out, int size) {
+        int at = size - 1;
+        return at > 0 && out[out[at] == ' ' ? at - 1 : at] == '=';
     }
 
     /**

@@ -11,6 +11,9 @@ import java.util.Arrays;
  */
 final class BitOutput {
 
+    /** What fits into a word beside the pending bits. */
+    private static final int MAX_APPENDED_BITS = Long.SIZE - Byte.SIZE;
+
     private byte[] bytes = new byte[32];
     private int size;
     private long pending;
@@ -19,8 +22,15 @@ final class BitOutput {
     void write(long value, int order) {
         long shifted = value + (1L << order);
         int bits = Long.SIZE - 1 - Long.numberOfLeadingZeros(shifted);
-        append(1L << (bits - order), bits - order + 1);
-        append(shifted ^ (1L << bits), bits);
+        int prefixBits = bits - order + 1;
+        long prefix = 1L << (bits - order);
+        long rest = shifted ^ (1L << bits);
+        if (prefixBits + bits <= MAX_APPENDED_BITS) {
+            append(prefix | (rest << prefixBits), prefixBits + bits);
+        } else {
+            append(prefix, prefixBits);
+            append(rest, bits);
+        }
     }
 
     private void append(long value, int bits) {

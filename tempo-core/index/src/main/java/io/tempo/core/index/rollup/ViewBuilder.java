@@ -5,6 +5,7 @@ import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.rows.Filters;
+import io.tempo.core.index.tracerows.HashIndex;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.names.Operations;
@@ -34,9 +35,6 @@ final class ViewBuilder {
 
     /** Larger durations are rounded as doubles, possibly into another power of two. */
     private static final long EXACT_NANOS = 1L << 53;
-
-    /** Odd, so that products with it differ as their factors do. */
-    private static final long SPREAD = 0x9E3779B97F4A7C15L;
 
     private final RollupView view;
     private final List<Dimension> dimensions;
@@ -193,7 +191,7 @@ final class ViewBuilder {
             }
             GroupIds ids = new GroupIds(evaluation, fields);
             boolean byOperation = operations != null && tier.has(Dimension.OPERATION);
-            Map<Long, Integer> withOperation = new HashMap<>();
+            HashIndex withOperation = new HashIndex(0);
             // The group plus one, by the id times two, plus one if the span is in `meeting`.
             int[] known = new int[64];
             int[] batch = new int[GroupIds.MAX_SPANS];
@@ -204,9 +202,7 @@ final class ViewBuilder {
                 ids.load(batch, count, numbers);
                 for (int i = 0; byOperation && i < count; i++) {
                     long pair = (long) numbers[i] << Integer.SIZE | operations.idOf(batch[i]);
-                    // The hash of a Long folds its halves, which here grow together.
-                    numbers[i] =
-                            withOperation.computeIfAbsent(pair * SPREAD, _ -> withOperation.size());
+                    numbers[i] = withOperation.add(pair);
                 }
                 int size = Math.max(ids.size(), withOperation.size());
                 if (known.length < 2 * size) {

@@ -11,12 +11,15 @@ import java.util.function.IntPredicate;
 
 /**
  * Computes the self time of spans: the part of a span's duration in which none of the spans that it
- * waits for is running. It sorts the spans of each trace once, and allocates nothing per span. Not
- * thread-safe.
+ * waits for is running. It sorts the children of each span once, and allocates nothing per span.
+ * Not thread-safe.
  */
 final class SelfTimes {
     private static final int NONE = -1;
     private static final int MAX_AWAITED_SIBLINGS = 32;
+
+    /** A larger trace is sorted first, since inserting many siblings takes quadratic time. */
+    private static final int MAX_UNSORTED = 128;
 
     private final SpanTypes types;
     private final int[] parents;
@@ -55,13 +58,30 @@ final class SelfTimes {
             firstChild[i] = NONE;
             nextSibling[i] = NONE;
         }
-        byStart.sort(order, 0, count);
+        if (count > MAX_UNSORTED) {
+            byStart.sort(order, 0, count);
+        }
         for (int i = count - 1; i >= 0; i--) {
             int parent = parents[order[i]];
             if (parent != NONE && !isLogged.test(order[i])) {
-                nextSibling[order[i] - from] = firstChild[parent - from];
-                firstChild[parent - from] = order[i];
+                addChild(parent, order[i]);
             }
+        }
+    }
+
+    /** Inserts a span before the first of its siblings that does not start earlier. */
+    private void addChild(int parent, int span) {
+        int before = NONE;
+        int next = firstChild[parent - first];
+        while (next != NONE && starts[next] < starts[span]) {
+            before = next;
+            next = nextSibling[next - first];
+        }
+        nextSibling[span - first] = next;
+        if (before == NONE) {
+            firstChild[parent - first] = span;
+        } else {
+            nextSibling[before - first] = span;
         }
     }
 
