@@ -6,7 +6,6 @@ import io.tempo.core.index.tracerows.RouteSeries;
 import io.tempo.core.index.tracerows.SeriesKey;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -68,7 +67,10 @@ final class DelaySignal implements Signal {
         double[] storedBefore = new double[grid.steps() + 1];
         for (TimeSeries one : series.values()) {
             one.raiseToHighestBuckets(highest);
-            Arrays.setAll(storedBefore, step -> storedBefore[step] + one.stored(0, step));
+            one.addStoredByStep(storedBefore);
+        }
+        for (int step = 1; step < storedBefore.length; step++) {
+            storedBefore[step] += storedBefore[step - 1];
         }
         return FACTORS.stream()
                 .<Signal>map(factor -> new DelaySignal(series, factor, highest, storedBefore))

@@ -136,6 +136,15 @@ final class TimeSeries {
         }
     }
 
+    /** Adds the number of stored requests in each step {@code i} to {@code byEnd[i + 1]}. */
+    void addStoredByStep(double[] byEnd) {
+        for (int end = 1; end < byEnd.length; end++) {
+            if (rows[end] > rows[end - 1]) {
+                byEnd[end] += stored(end - 1, end);
+            }
+        }
+    }
+
     static RequestSums sumsOf(double[] fields) {
         return new RequestSums(fields[REQUESTS], fields[STORED], fields[CALLS], fields[MILLIS]);
     }
