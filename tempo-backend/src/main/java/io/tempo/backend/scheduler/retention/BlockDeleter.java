@@ -34,7 +34,7 @@ public final class BlockDeleter {
     /** When this scheduler first saw each block whose mark has a later time than the clock. */
     private final Map<UUID, SeenMark> markedInFuture = new ConcurrentHashMap<>();
 
-    private record SeenMark(Instant marked, long seenNanos) {}
+    private record SeenMark(String tenant, Instant marked, long seenNanos) {}
 
     private final Ledger ledger;
     private final SchedulerContext context;
@@ -61,6 +61,7 @@ public final class BlockDeleter {
     List<CompactedBlock> obsolete(TenantId tenant, FailedBlocks failed) throws IOException {
         KnownBlocks known = context.blocks().known(tenant);
         TenantBlocks blocks = known.blocks();
+        forgetRemovedMarks(tenant, blocks);
         Set<UUID> restorable = new HashSet<>();
         expired.of(tenant, blocks, failed).forEach(block -> restorable.add(block.meta().blockId()));
         return blocks.compacted().stream()
@@ -70,6 +71,20 @@ public final class BlockDeleter {
                 .toList();
     }
 
+    /** Forgets the marks of blocks that were restored, or deleted by others. */
+    private void forgetRemovedMarks(TenantId tenant, TenantBlocks blocks) {
+        if (!markedInFuture.isEmpty()) {
+            Set<UUID> marked = new HashSet<>();
+            blocks.compacted().forEach(block -> marked.add(block.meta().blockId()));
+            markedInFuture
+                    .entrySet()
+                    .removeIf(
+                            seen ->
+                                    seen.getValue().tenant.equals(tenant.value())
+                                            && !marked.contains(seen.getKey()));
+        }
+    }
+
     /** Whether no running query can have planned to read a compacted block. */
     public boolean isDue(CompactedBlock block) {
         Instant now = context.clocks().now();
@@ -77,7 +92,11 @@ public final class BlockDeleter {
         if (block.compactedTime().isAfter(now)) {
             // A clock that was ahead has marked it, perhaps by years. Count running time instead.
             UUID id = block.meta().blockId();
-            SeenMark mark = new SeenMark(block.compactedTime(), context.clocks().nanos());
+            SeenMark mark =
+                    new SeenMark(
+                            block.meta().tenantId(),
+                            block.compactedTime(),
+                            context.clocks().nanos());
             // A block that was restored and marked again waits again.
             SeenMark first =
                     markedInFuture.merge(
