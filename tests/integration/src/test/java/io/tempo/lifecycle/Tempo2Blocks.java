@@ -15,6 +15,7 @@ import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.Traces;
 import io.tempo.lifecycle.ModelSpan.State;
+import io.tempo.simulation.Simulation;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -107,13 +108,8 @@ final class Tempo2Blocks {
             }
         }
         return byCut.values().stream()
-                .map(own -> new Block(randomId(random), own, isOfGenerator))
+                .map(own -> new Block(Simulation.randomUuid(random), own, isOfGenerator))
                 .toList();
-    }
-
-    private static UUID randomId(Random random) {
-        return new UUID(
-                (random.nextLong() & ~0xf000L) | 0x4000L, (random.nextLong() >>> 2) | 1L << 63);
     }
 
     /** Queries must find the spans once the blocks have been listed. */

@@ -120,7 +120,11 @@ public final class Simulation implements AutoCloseable {
 
     /** Each class has its own sequence, so the order of threads does not change the IDs. */
     UUID nextUuid(String caller) {
-        Random random = uuids.computeIfAbsent(caller, _ -> new Random(seed ^ caller.hashCode()));
+        return randomUuid(uuids.computeIfAbsent(caller, _ -> new Random(seed ^ caller.hashCode())));
+    }
+
+    /** As {@link UUID#randomUUID}, but from a seeded source. */
+    public static UUID randomUuid(Random random) {
         return new UUID(
                 (random.nextLong() & ~0xf000L) | 0x4000L, (random.nextLong() >>> 2) | 1L << 63);
     }
