@@ -43,6 +43,15 @@ final class Duet implements Callable<Integer> {
 
     private static final int WARM_UP_ROUNDS = 2;
 
+    /** As in docs/performance.md. */
+    private static final String NOISE =
+            """
+            noise: with the same jar twice, the ratios differed from 1 by up to
+                                                  CPU time  allocation  memory
+              default size, idle machine                5%          1%      7%
+              half the size, saturated machine          5%          9%     45%
+            """;
+
     @Parameters(index = "0", paramLabel = "OLD", description = "the jar to compare with")
     private Path oldJar;
 
@@ -117,7 +126,7 @@ final class Duet implements Callable<Integer> {
             threads.shutdownNow();
         }
         ServerSetup.delete(folder); // it stays after a failure, for the logs
-        System.out.printf("%nall results were correct%n");
+        System.out.printf("%nall results were correct%n%s", NOISE);
         return 0;
     }
 
@@ -197,6 +206,9 @@ final class Duet implements Callable<Integer> {
     }
 
     private void measure(String phase, Work work) throws IOException, InterruptedException {
+        // Otherwise a phase's peak memory would be the heap that the phase before it has left.
+        both(DuetSide::collectGarbage);
+        both(DuetSide::awaitIdle);
         List<CostMeter> meters = both(DuetSide::startMeter);
         try {
             work.run();

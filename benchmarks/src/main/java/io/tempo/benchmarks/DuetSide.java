@@ -254,6 +254,14 @@ final class DuetSide implements AutoCloseable {
         return this;
     }
 
+    /** Shrinks the heaps, as a server does by itself after a minute without work. */
+    DuetSide collectGarbage() throws IOException, InterruptedException {
+        for (Process process : deployment.processes().values()) {
+            ProcessCost.collectGarbage(process);
+        }
+        return this;
+    }
+
     CostMeter startMeter() throws IOException, InterruptedException {
         return new CostMeter(deployment);
     }
