@@ -3,14 +3,13 @@ package io.tempo.benchmarks;
 import io.tempo.core.otlp.OtlpException;
 
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 
@@ -44,17 +43,7 @@ final class BacklogBenchmark implements Callable<Integer> {
     private static final int LOOK_MILLIS = 200;
     private static final Duration PATIENCE = Duration.ofMinutes(30);
 
-    @Parameters(
-            paramLabel = "COMMAND",
-            arity = "0..*",
-            description = "the server's command after --, without -config.file; none to only write")
-    private List<String> command = List.of();
-
-    @Option(
-            names = "--folder",
-            required = true,
-            description = "folder that keeps the data for later runs")
-    private Path folder;
+    @Mixin private ServerOptions options;
 
     @Option(names = "--shape", description = "span size: narrow (355 bytes) or wide (1 kB)")
     private Backlog.Shape shape = Backlog.Shape.NARROW;
@@ -75,7 +64,9 @@ final class BacklogBenchmark implements Callable<Integer> {
         if (merges < 1 || spansPerBlock < 0) {
             throw new IOException("--merges must be positive, and --block-spans not negative");
         }
-        Path home = Files.createDirectories(folder.resolve(shape.name().toLowerCase(Locale.ROOT)));
+        Path home =
+                Files.createDirectories(
+                        options.folder.resolve(shape.name().toLowerCase(Locale.ROOT)));
         Backlog data =
                 Backlog.in(
                         home,
@@ -85,13 +76,13 @@ final class BacklogBenchmark implements Callable<Integer> {
         System.out.printf(
                 "%,d spans in %d blocks, %.0f MB as OTLP%n",
                 data.spans(), data.blocks(), data.wireBytes() / 1e6);
-        if (command.isEmpty()) {
+        if (options.command.isEmpty()) {
             return 0;
         }
         Path copy = BucketFiles.copy(home.resolve("bucket"));
         Path own = Files.createTempDirectory(home, "server-");
         try (SlowBucket bucket = new SlowBucket(copy, Duration.ofMillis(delayMillis));
-                ServerSetup setup = ServerSetup.inBucket(command, own, bucket, SETTINGS);
+                ServerSetup setup = ServerSetup.inBucket(options.command, own, bucket, SETTINGS);
                 MeasuredServer server = setup.start()) {
             measure(data, server, copy);
             long found =

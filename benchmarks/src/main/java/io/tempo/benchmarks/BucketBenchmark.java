@@ -5,8 +5,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tempo.core.otlp.OtlpException;
 
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,14 +47,7 @@ final class BucketBenchmark implements Callable<Integer> {
                 block_retention: 87600h
             """;
 
-    @Parameters(
-            paramLabel = "COMMAND",
-            arity = "0..*",
-            description = "the server's command after --, without -config.file; none to only write")
-    private List<String> command = List.of();
-
-    @Option(names = "--folder", required = true, description = "folder for the data and the server")
-    private Path folder;
+    @Mixin private ServerOptions options;
 
     @Option(names = "--spans", description = "number of spans to generate")
     private long spans = 20_000_000;
@@ -88,15 +81,20 @@ final class BucketBenchmark implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException, OtlpException {
         DaysOfTraces data = data();
-        if (command.isEmpty()) {
+        if (options.command.isEmpty()) {
             return 0;
         }
         try (SlowBucket bucket =
-                        new SlowBucket(folder.resolve("bucket"), Duration.ofMillis(delayMillis));
+                        new SlowBucket(
+                                options.folder.resolve("bucket"), Duration.ofMillis(delayMillis));
                 ServerSetup setup =
-                        ServerSetup.inBucket(command, folder.resolve("server"), bucket, SETTINGS)) {
+                        ServerSetup.inBucket(
+                                options.command,
+                                options.folder.resolve("server"),
+                                bucket,
+                                SETTINGS)) {
             if (settle) {
-                BucketFiles.forgetSchedulers(folder.resolve("bucket"));
+                BucketFiles.forgetSchedulers(options.folder.resolve("bucket"));
                 try (MeasuredServer server = setup.start()) {
                     server.awaitIdle();
                     System.out.printf("settled with %.1f CPU seconds%n", server.stop());
@@ -109,10 +107,11 @@ final class BucketBenchmark implements Callable<Integer> {
 
     private DaysOfTraces data() throws IOException, OtlpException {
         ObjectMapper json = new ObjectMapper();
-        Path description = folder.resolve("data.json");
+        Path description = options.folder.resolve("data.json");
         if (!Files.exists(description)) {
             DaysOfTraces data = DaysOfTraces.untilNow(days, blocks, spans);
-            System.out.printf("wrote %.0f MB%n", data.write(folder.resolve("bucket")) / 1e6);
+            System.out.printf(
+                    "wrote %.0f MB%n", data.write(options.folder.resolve("bucket")) / 1e6);
             json.writeValue(description.toFile(), data);
         }
         DaysOfTraces data = json.readValue(description.toFile(), DaysOfTraces.class);

@@ -5,7 +5,6 @@ import io.tempo.core.otlp.OtlpException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -41,17 +40,7 @@ final class RetentionBenchmark implements Callable<Integer> {
     private static final Duration STARTED = Duration.ofSeconds(2);
     private static final Duration ANSWERED = Duration.ofMillis(500);
 
-    @Parameters(
-            paramLabel = "COMMAND",
-            arity = "0..*",
-            description = "the server's command after --, without -config.file; none to only write")
-    private List<String> command = List.of();
-
-    @Option(
-            names = "--folder",
-            required = true,
-            description = "folder for the data and the servers")
-    private Path folder;
+    @Mixin private ServerOptions options;
 
     @Option(names = "--blocks", description = "number of blocks in the bucket")
     private int blocks = 6_000;
@@ -125,27 +114,27 @@ final class RetentionBenchmark implements Callable<Integer> {
                 || ((queriers > 1 || repeats) && !components)) {
             throw new IOException("--queriers must be 1 to 3; it and --repeat need --components");
         }
-        if (baseline != null && command.stream().noneMatch(word -> word.endsWith(".jar"))) {
+        if (baseline != null && options.command.stream().noneMatch(word -> word.endsWith(".jar"))) {
             throw new IOException("--baseline replaces the .jar in the command, which has none");
         }
-        Path files = folder.resolve("originals");
+        Path files = options.folder.resolve("originals");
         DaysOfTraces wanted = DaysOfTraces.untilNow(days, originalCount, spans * originalCount);
         OriginalBlocks originals = OriginalBlocks.in(files, wanted, paddedMebibytes << 20);
         data = RetentionData.of(originals, files, blocks);
         System.out.printf(
                 "%,d blocks of %d days with %,d spans, cloned from %d originals%n",
                 blocks, data.period().days(), data.spans(), originals.blocks().size());
-        if (command.isEmpty()) {
+        if (options.command.isEmpty()) {
             return 0;
         }
-        Run run = new Run(command, "server");
+        Run run = new Run(options.command, "server");
         run.measure();
         if (baseline != null) {
             System.out.printf("%nBaseline: %s%n", baseline);
             data = RetentionData.of(originals, files, blocks);
             Run other =
                     new Run(
-                            command.stream()
+                            options.command.stream()
                                     .map(word -> word.endsWith(".jar") ? baseline.toString() : word)
                                     .toList(),
                             "baseline");
@@ -193,7 +182,7 @@ final class RetentionBenchmark implements Callable<Integer> {
 
         Run(List<String> program, String name) {
             this.program = program;
-            this.own = folder.resolve(name + "-" + blocks);
+            this.own = options.folder.resolve(name + "-" + blocks);
         }
 
         void measure() throws IOException, InterruptedException {
