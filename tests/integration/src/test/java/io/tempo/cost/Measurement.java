@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /** The program that measures costs. */
 public final class Measurement {
@@ -111,7 +112,7 @@ public final class Measurement {
             scenario.ingest();
             scenario.idle(Duration.ofMinutes(5));
             scenario.ingestRest();
-            small.queries().keySet().stream().limit(queries).forEach(scenario::warmUp);
+            queriesOf(small, mode).limit(queries).forEach(scenario::warmUp);
         }
     }
 
@@ -142,8 +143,15 @@ public final class Measurement {
             scenario.ingest();
             scenario.idle(HOUR);
             scenario.ingestRest();
-            narrow.queries().keySet().stream().limit(queries).forEach(scenario::query);
+            queriesOf(narrow, mode).limit(queries).forEach(scenario::query);
         }
+    }
+
+    /** Pages take most of the time, so each of their two filters is measured in one mode. */
+    private static Stream<String> queriesOf(Workload workload, Mode mode) {
+        String leftOut = mode == Mode.MONOLITHIC ? "a merchant" : "a service";
+        return workload.queries().keySet().stream()
+                .filter(name -> !name.matches("page .*, " + leftOut));
     }
 
     private static final class Loader extends InterceptingLoader {
