@@ -49,7 +49,7 @@ final class Duet implements Callable<Integer> {
             noise: with the same jar twice, the ratios differed from 1 by up to
                                                   CPU time  allocation  memory
               default size, idle machine                5%          1%      7%
-              half the size, saturated machine          5%          9%     45%
+              smaller runs, saturated machine           9%          9%     45%
             """;
 
     @Parameters(index = "0", paramLabel = "OLD", description = "the jar to compare with")
