@@ -24,6 +24,8 @@ export interface Incident {
   ongoing: boolean;
   /** Whether it has lasted for a day. Its end is then no recovery. */
   becameBaseline: boolean;
+  /** Whether it has had too few requests since its end to show a recovery. */
+  withoutTraffic: boolean;
   /** How often the fault has occurred in close succession, and when it first did. */
   occurrences: number;
   firstStartUnixMs: number;

@@ -4,8 +4,8 @@ import { shortened, time } from './format';
 import { periodOf } from './incidents';
 
 /** The classes of an incident's card. */
-export function lookOf({ ongoing, severity }: Incident): string {
-  return `incident ${severity}${ongoing ? '' : ' ended'}`;
+export function lookOf({ ongoing, withoutTraffic, severity }: Incident): string {
+  return `incident ${severity}${ongoing || withoutTraffic ? '' : ' ended'}`;
 }
 
 /** The server does not know the reader's time zone. */

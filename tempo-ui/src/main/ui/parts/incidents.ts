@@ -14,7 +14,10 @@ export const INCIDENT_KINDS: Record<Incident['kind'], string> = {
 /** The server counts an incident's requests in steps of so many seconds. */
 const STEP = 10;
 
-export function periodOf({ startUnixMs, endUnixMs, ongoing, becameBaseline }: Incident): string {
+export function periodOf({ startUnixMs, endUnixMs, ongoing, becameBaseline, withoutTraffic }: Incident): string {
+  if (withoutTraffic) {
+    return `began ${time(startUnixMs)}, few or no requests since ${time(endUnixMs)}`;
+  }
   const end = becameBaseline ? 'then the new baseline' : 'ended';
   return ongoing ? `ongoing since ${time(startUnixMs)}` : `${timeRange(startUnixMs, endUnixMs)}, ${end}`;
 }

@@ -3,6 +3,7 @@ package io.tempo.metricsgen;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
+import io.tempo.core.tasks.RateLimitedLogger;
 import io.tempo.metricsgen.processor.Processors;
 import io.tempo.metricsgen.processor.SpanCounts;
 import io.tempo.metricsgen.registry.Registry;
@@ -21,6 +22,8 @@ import java.util.concurrent.atomic.LongAdder;
 final class TenantGenerator {
 
     private static final Logger log = LoggerFactory.getLogger(TenantGenerator.class);
+
+    private static final RateLimitedLogger warnings = new RateLimitedLogger(TenantGenerator.class);
 
     private final TenantId tenant;
     private final Registry registry;
@@ -106,7 +109,18 @@ final class TenantGenerator {
         receivedMillis = nowMillis;
         if (processors != null) {
             registry.now(nowMillis);
+            long before = processors.outsideSlack();
             processors.add(batch, settings.slack());
+            if (processors.outsideSlack() > before) {
+                warnings.warn(
+                        tenant,
+                        "The metrics-generator does not count spans of tenant {} that ended more"
+                                + " than {} s before or after they arrived. Behind a tail sampler,"
+                                + " set metrics_generator.metrics_ingestion_time_range_slack above"
+                                + " its decision_wait. Otherwise check the senders' clocks",
+                        tenant,
+                        settings.slack().toSeconds());
+            }
         }
         return !closed;
     }

@@ -134,4 +134,9 @@ public final class Processors implements AutoCloseable {
             hostInfo.close();
         }
     }
+
+    /** The number of spans so far that ended too long ago, or in the future. */
+    public long outsideSlack() {
+        return outsideSlack;
+    }
 }

@@ -1,11 +1,16 @@
 package io.tempo.metricsgen.processor;
 
+import com.google.common.primitives.Doubles;
+
 import io.tempo.core.model.TraceState;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.otlp.AttributeKeys;
 import io.tempo.core.otlp.AttributeValue;
 import io.tempo.core.otlp.KeyedAttributes;
 import io.tempo.core.otlp.SpanFields;
+
+import java.util.Arrays;
+import java.util.Objects;
 
 /**
  * The number of spans that a sampled span represents: from the threshold in its trace state (<a
@@ -17,6 +22,11 @@ final class SpanMultiplier {
 
     private final boolean traceState;
     private final int key;
+
+    /** The last probability that was sent as text, and its value. Most spans repeat it. */
+    private byte[] text = {};
+
+    private double ofText;
 
     /**
      * @param key of the attribute with the probability; "" for none
@@ -49,7 +59,21 @@ final class SpanMultiplier {
             return 0;
         }
         AttributeValue value = attributes.get(key);
-        double probability = Double.longBitsToDouble(value.number());
-        return value.type() == ValueType.DOUBLE && Double.isFinite(probability) ? probability : 0;
+        double probability =
+                switch (value.type()) {
+                    case ValueType.DOUBLE -> Double.longBitsToDouble(value.number());
+                    case ValueType.STRING -> parse(value);
+                    default -> 0;
+                };
+        return Double.isFinite(probability) ? probability : 0;
+    }
+
+    private double parse(AttributeValue value) {
+        int end = value.offset() + value.length();
+        if (!Arrays.equals(text, 0, text.length, value.bytes(), value.offset(), end)) {
+            text = Arrays.copyOfRange(value.bytes(), value.offset(), end);
+            ofText = Objects.requireNonNullElse(Doubles.tryParse(value.text().strip()), 0.0);
+        }
+        return ofText;
     }
 }

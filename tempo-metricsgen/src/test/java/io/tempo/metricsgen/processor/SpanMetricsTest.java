@@ -175,6 +175,7 @@ class SpanMetricsTest {
                         .resource("ratio", 0.5)
                         .span(SPAN_KIND_SERVER, 1, 0, "resource", 1)
                         .span(SPAN_KIND_SERVER, 2, 0, "span", 1, with("ratio", 0.1))
+                        .span(SPAN_KIND_SERVER, 6, 0, "text", 1, with("ratio", "0.25"))
                         .span(SPAN_KIND_SERVER, 3, 0, "whole", 1, with("ratio", 10))
                         .span(
                                 SPAN_KIND_SERVER,
@@ -197,6 +198,7 @@ class SpanMetricsTest {
                                 "{span_name=\"resource\"}", 2.0,
                                 "{span_name=\"span\"}", 10.0,
                                 "{span_name=\"whole\"}", 2.0,
+                                "{span_name=\"text\"}", 4.0,
                                 "{span_name=\"state\"}", 4.0,
                                 "{span_name=\"broken\"}", 2.0));
         assertThat(run.series("traces_spanmetrics_latency_sum"))

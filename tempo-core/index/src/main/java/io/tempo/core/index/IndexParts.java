@@ -66,9 +66,9 @@ final class IndexParts {
         return FactsPart.isIn(index) && !areOutdatedIn(index);
     }
 
-    /** Whether a file of either kind has an earlier version of a part that day files have. */
+    /** Whether a file of either kind has earlier rules, or an earlier version of its rollups. */
     static boolean areOutdatedIn(IndexFile file) {
-        return RollupPart.isOutdatedIn(file);
+        return file.isOutdated() || RollupPart.isOutdatedIn(file);
     }
 
     /** Writes the index of a block; returns its size. Reads one row group at a time. */
@@ -95,6 +95,7 @@ final class IndexParts {
         long blockBytes = Math.max(meta.size(), rowGroups * LEAST_ROW_GROUP_BYTES);
         IndexWriter writer = new IndexWriter(out, (long) (SHARE_OF_BLOCK * blockBytes), cancelled);
         writer.pageBeyondLimit(HIDES_RECORDS, new byte[0]);
+        writer.pageBeyondLimit(NamingRules.MARKER, new byte[0]);
         try (Closer closer = Closer.create()) {
             builders.forEach(closer::register);
             for (int rowGroup = 0; rowGroup < rowGroups; rowGroup++) {
@@ -164,6 +165,7 @@ final class IndexParts {
             throws IOException {
         IndexWriter writer = new IndexWriter(out, cancelled);
         writer.pageBeyondLimit(HIDES_RECORDS, new byte[0]);
+        writer.pageBeyondLimit(NamingRules.MARKER, new byte[0]);
         if (groupShare.isPresent()) {
             writeGroup(blocks, groupShare.getAsDouble(), writer, memoryBytes);
         } else {

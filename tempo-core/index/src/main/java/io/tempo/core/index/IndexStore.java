@@ -643,7 +643,7 @@ public final class IndexStore {
             if (IndexParts.countLogRecordsIn(file)) {
                 throw new IndexVersionException(key, "it counts log records as spans");
             }
-            return file;
+            return NamingRules.withoutOutdatedParts(file);
         } catch (DamagedIndexException e) {
             RangeReader current = objects.open(key);
             if (current.size() == reader.size()) {

@@ -11,6 +11,7 @@ import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.BlockWriter;
 import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.index.facts.FactsPart;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexWriter;
@@ -130,6 +131,37 @@ final class IndexStoreTest {
             assertThat(indexes.hasEarlierVersion(index(meta))).isFalse();
             assertThat(indexes.hasEarlierVersion(day(meta))).isFalse();
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "GET /cart, url.path, /cart, true, true",
+        "GET /healthz, url.path, /cart, false, true",
+        "GET, url.path, /readyz, false, true",
+        "GET /, user_agent.original, kube-probe/1.33, false, true",
+        "/, url.path, /cart, false, true",
+        "pg-pool.connect, db.system, postgresql, false, false",
+        "GET, upstream_cluster, inbound|80||, false, false",
+        "GET, SampleRate, 10, false, false",
+        "GET, http.status_code, 0, false, false"
+    })
+    void anIndexWithEarlierNamingRulesLosesOnlyTheAffectedParts(
+            String name, String key, String value, boolean hasFacts, boolean hasRollups)
+            throws IOException {
+        TestSpans out = new TestSpans();
+        out.begin(1, 1, 0).name(name).time(1_000_000_000L, 5).attribute(key, value).end();
+        BlockMeta meta = store(1, out);
+        IndexEntry earlier = indexAsEarlierRelease(meta);
+
+        IndexFile file = indexes.open(earlier);
+
+        assertThat(FactsPart.isIn(file)).isEqualTo(hasFacts);
+        assertThat(file.pageCount("rollup.directories.2") > 0).isEqualTo(hasRollups);
+        assertThat(IndexSearch.isIn(file)).isTrue();
+        assertThat(indexes.hasEarlierVersion(earlier)).isEqualTo(!hasFacts);
+        assertThat(day(meta).blocks().isEmpty()).isEqualTo(!hasFacts);
+        assertThat(indexes.hasEarlierVersion(index(meta))).isFalse();
+        assertThat(indexes.hasEarlierVersion(day(meta))).isFalse();
     }
 
     private IndexEntry indexAsEarlierRelease(BlockMeta meta) throws IOException {

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  *   <li>an HTTP status, an RPC status or a result that is no success;
  *   <li>the status error;
  *   <li>the status ok, or a successful response;
- *   <li>{@code error.type}, or an event that reports an error.
+ *   <li>{@code error.type}, a client's HTTP status 0, or an event that reports an error.
  * </ol>
  *
  * <p>The status ok is how the specification lets an operator silence an error. It does so only for
@@ -68,10 +68,16 @@ public final class SpanOutcomes {
 
     private static final int STATUS_ERROR = 2;
 
+    private static final int KIND_CLIENT = 3;
+
+    /** The HTTP status that browsers record for a call without a response. */
+    private static final String NO_RESPONSE = "0";
+
     private final TraceTable table;
     private final Function<String, AttributeEntries> attributes;
     private final int[] ids;
     private final BitSet ofMicrometer = new BitSet();
+    private boolean hasStatusZero;
 
     private SpanOutcomes(TraceTable table, Function<String, AttributeEntries> attributes) {
         this.attributes = attributes;
@@ -106,7 +112,7 @@ public final class SpanOutcomes {
     /** A later error replaces a success, since gRPC sends its errors with HTTP 200. */
     private void readResponses() {
         IntPredicate open = span -> ids[span] <= OK;
-        Conventions.HTTP_STATUS.forEach(key -> read(key, open, Conventions::ofHttpStatus));
+        Conventions.HTTP_STATUS.forEach(key -> read(key, open, this::ofHttpStatus));
         AttributeEntries marks = entries(Conventions.MICROMETER_OUTCOME);
         if (marks.count() > 0) {
             Arrays.stream(marks.owners(), 0, marks.count()).forEach(ofMicrometer::set);
@@ -119,6 +125,11 @@ public final class SpanOutcomes {
         Conventions.RPC_STATUS.forEach(key -> read(key, ofGrpc, Conventions::ofRpcStatus));
         Conventions.RESULT.forEach(
                 key -> read(key, open, text -> failedIf(Conventions.isFailedResult(text))));
+    }
+
+    private Optional<SpanOutcome> ofHttpStatus(String text) {
+        hasStatusZero |= text.equals(NO_RESPONSE);
+        return Conventions.ofHttpStatus(text);
     }
 
     private IntPredicate withOtherRpcSystem() {
@@ -153,6 +164,12 @@ public final class SpanOutcomes {
     }
 
     private void readOtherSigns() {
+        if (hasStatusZero) {
+            long[] kinds = table.numbers(NumberField.SPAN_KIND);
+            IntPredicate open = span -> ids[span] == UNDECIDED && kinds[span] == KIND_CLIENT;
+            Conventions.HTTP_STATUS.forEach(
+                    key -> read(key, open, text -> failedIf(text.equals(NO_RESPONSE))));
+        }
         // Micrometer fills the tags that do not apply with "none".
         read(
                 Conventions.ERROR_TYPE,

@@ -132,6 +132,7 @@ public final class Conventions {
             Pattern.compile("\\w+://(?:[^/?#]*@)?([^/?#]*)([^?#]*)");
 
     public static final List<String> PATH = List.of("url.path", "http.path", "http.target");
+    public static final List<String> USER_AGENT = List.of("user_agent.original", "http.user_agent");
     public static final List<String> ROUTE = List.of("http.route");
 
     /** The route of a server or a client. */

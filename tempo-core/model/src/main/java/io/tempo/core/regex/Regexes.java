@@ -5,6 +5,8 @@ import com.google.re2j.PatternSyntaxException;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Optional;
+import java.util.regex.Matcher;
 
 /**
  * Compiles regular expressions of users: RE2 syntax, dot matches line ends.
@@ -23,6 +25,16 @@ public final class Regexes {
     /** RE2/J refuses more by itself. */
     private static final int MAX_REPETITIONS = 1000;
 
+    /** A list of values may have this many characters, which is more than a query has by default. */
+    private static final int MAX_LIST_LENGTH = 1 << 20;
+
+    /** What a list of values may be enclosed in: anchors and one group. */
+    private static final java.util.regex.Pattern LIST =
+            java.util.regex.Pattern.compile("(?s)(\\^?(?:\\((?:\\?:)?)?)(.*?)((?<!\\\\)\\)?\\$?)");
+
+    /** The alternatives of a long list are compiled in groups of this many characters. */
+    private static final int GROUP_LENGTH = 2048;
+
     private Regexes() {}
 
     /**
@@ -32,9 +44,12 @@ public final class Regexes {
      * @throws IllegalArgumentException saying what is wrong with it
      */
     public static Pattern compile(String pattern) {
-        weigh(pattern);
+        Optional<String> list = pattern.length() > MAX_LENGTH ? grouped(pattern) : Optional.empty();
+        if (list.isEmpty()) {
+            weigh(pattern);
+        }
         try {
-            return Pattern.compile(pattern, Pattern.DOTALL);
+            return Pattern.compile(list.orElse(pattern), Pattern.DOTALL);
         } catch (PatternSyntaxException e) {
             // RE2/J writes the flag before the pattern.
             String message = e.getMessage().replace("`(?s)" + pattern, "`" + pattern);
@@ -42,11 +57,45 @@ public final class Regexes {
         }
     }
 
+    /**
+     * Puts the alternatives of a list of values, such as Grafana writes for "All", into groups.
+     * RE2/J does not merge capturing groups, so its time and its recursion stay small.
+     *
+     * @return empty if the pattern has other syntax than dots and escaped characters
+     */
+    private static Optional<String> grouped(String pattern) {
+        Matcher parts = LIST.matcher(pattern);
+        if (pattern.length() > MAX_LIST_LENGTH || !parts.matches()) {
+            return Optional.empty();
+        }
+        String values = parts.group(2);
+        StringBuilder list = new StringBuilder(parts.group(1)).append("(?:(");
+        int group = 0;
+        for (int at = 0; at < values.length(); at++) {
+            char c = values.charAt(at);
+            if ("()[]{}*+?^$".indexOf(c) >= 0
+                    || at - group > MAX_LENGTH
+                    || values.startsWith("\\Q", at)) {
+                return Optional.empty();
+            } else if (c == '|' && at - group > GROUP_LENGTH) {
+                list.append(")|(");
+                group = at;
+            } else if (c == '\\' && at + 1 < values.length()) {
+                list.append(c).append(values.charAt(++at));
+            } else {
+                list.append(c);
+            }
+        }
+        return Optional.of(list.append("))").append(parts.group(3)).toString());
+    }
+
     /** Estimates the size of the compiled pattern; mistakes in the syntax are left to RE2/J. */
     private static void weigh(String pattern) {
         if (pattern.length() > MAX_LENGTH) {
             throw new IllegalArgumentException(
-                    "regular expression too long: at most " + MAX_LENGTH + " characters");
+                    "regular expression too long: at most "
+                            + MAX_LENGTH
+                            + " characters, unless it only lists values, as in a|b|c");
         }
         Deque<Long> outer = new ArrayDeque<>();
         long size = 0;

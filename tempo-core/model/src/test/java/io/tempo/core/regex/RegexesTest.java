@@ -3,6 +3,8 @@ package io.tempo.core.regex;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,6 +25,20 @@ class RegexesTest {
     void refusesWhatIsNone(String pattern) {
         assertThatThrownBy(() -> Regexes.compile(pattern))
                 .isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"%s", "(%s)", "^(?:%s)$"})
+    void aListOfValuesMayBeAsLongAsAQuery(String form) {
+        String pods =
+                IntStream.range(0, 5000)
+                        .mapToObj(pod -> Integer.toHexString(pod * 0x9E3779B9) + "\\.shop.\\(a\\)")
+                        .collect(Collectors.joining("|"));
+        com.google.re2j.Pattern pattern = Regexes.compile(form.formatted(pods));
+
+        assertThat(pattern.matches("0.shop-(a)")).isTrue();
+        assertThat(pattern.matches(Integer.toHexString(4999 * 0x9E3779B9) + ".shop-(a)")).isTrue();
+        assertThat(pattern.matches("0-shop-(a)")).isFalse();
     }
 
     @Test

@@ -65,6 +65,7 @@ final class ErrorChain {
         return above.stream()
                 .takeWhile(error -> texts.service(error.span()).equals(texts.service(bare.span())))
                 .filter(error -> !error.isBug() || error.repeats(bare))
+                .filter(error -> !error.isLoggedApartFrom(bare.span()))
                 .filter(error -> error.hasException() || texts.httpStatus(error.span()) == 0)
                 .filter(
                         error ->

@@ -72,6 +72,9 @@ final class SpanError {
     /** Whether the type and the message are those of a log record. */
     private boolean isLogged;
 
+    /** The row of that record. */
+    private int record;
+
     /** The text that precedes the code in a message, such as "HTTP ". */
     private String protocol = "";
 
@@ -170,6 +173,17 @@ final class SpanError {
     private void readLogged(int row) {
         readException(row);
         isLogged = hasText();
+        record = row;
+    }
+
+    /**
+     * Whether the text is that of a log record which says nothing about the failure of another
+     * span: a warning, or one that was logged before that span began.
+     */
+    boolean isLoggedApartFrom(int other) {
+        return isLogged
+                && (severity(record) < LoggedExceptions.ERROR_SEVERITY
+                        || tree.start(record) < tree.start(other));
     }
 
     private void readErrorLog() {

@@ -1,5 +1,8 @@
 package io.tempo.core.cause;
 
+import io.tempo.core.calls.Proxies;
+import io.tempo.core.calls.ProxyRole;
+import io.tempo.core.columns.SpanWeights;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.Texts;
 import io.tempo.core.columns.TraceTable;
@@ -8,7 +11,6 @@ import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.Conventions;
-import io.tempo.core.model.TraceState;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.names.Dependencies;
 import io.tempo.core.names.NameList;
@@ -19,7 +21,6 @@ import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.Scope;
 import io.tempo.core.traceql.Static;
 
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -88,6 +89,8 @@ final class SpanTexts {
     private final TraceTable table;
     private Texts names;
     private Background background;
+    private Proxies proxies;
+    private SpanWeights weights;
     private ServiceNamer services;
     private OperationNamer operations;
     private Dependencies dependencies;
@@ -270,6 +273,13 @@ final class SpanTexts {
         return mark.toString();
     }
 
+    ProxyRole proxyRole(int span) {
+        if (proxies == null) {
+            proxies = new Proxies(table);
+        }
+        return proxies.roleOf(span);
+    }
+
     boolean isBackground(int trace) {
         if (background == null) {
             background = new Background(table);
@@ -302,15 +312,12 @@ final class SpanTexts {
         return ofSpan(span, Conventions.BODY_OPERATION).isPresent();
     }
 
-    /**
-     * How many spans this span stands for, by the sampling threshold in its trace state; 1 if it
-     * has no threshold.
-     */
+    /** How many spans this span stands for; see {@link SpanWeights}. */
     double adjustedCount(int span) {
-        StringColumn column = table.strings(StringField.SPAN_TRACE_STATE);
-        byte[] state = column.strings().text(column.ids()[span]).getBytes(StandardCharsets.UTF_8);
-        long threshold = TraceState.threshold(state, 0, state.length);
-        return threshold < 0 ? 1 : TraceState.adjustedCount(threshold);
+        if (weights == null) {
+            weights = new SpanWeights(table);
+        }
+        return weights.of(span);
     }
 
     Value host(int span) {

@@ -107,8 +107,8 @@ public final class Verdicts {
     }
 
     /**
-     * The position within its trace of the span that names a request whose root is only an HTTP
-     * method; -1 if there is none.
+     * The position within its trace of the span that names a request whose root is a proxy's, or
+     * only an HTTP method; -1 if there is none.
      */
     public int namingSpanOf(int trace) {
         SpanTree tree = SpanTree.forestOf(table, trace);

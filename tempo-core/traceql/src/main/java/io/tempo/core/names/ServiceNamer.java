@@ -114,6 +114,11 @@ public final class ServiceNamer {
         return fullName.equals(shown) || nameIn(fullName).equals(shown);
     }
 
+    /** The {@code service.namespace} in a full name; "" if it has none. */
+    public static String namespaceIn(String fullName) {
+        return nameIn(fullName.substring(0, Math.max(0, fullName.indexOf('/'))));
+    }
+
     public static boolean hasNamespace(String fullName) {
         return fullName.contains("/");
     }

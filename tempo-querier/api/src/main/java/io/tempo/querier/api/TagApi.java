@@ -225,7 +225,7 @@ final class TagApi {
     // ---- what they share ----
 
     private TimeWindow window(Parameters parameters, Caller caller) throws ApiException {
-        return TimeWindow.parse(
+        return TimeWindow.ofTags(
                 parameters,
                 api.config(),
                 api.limits(caller).maxSearchDuration(),

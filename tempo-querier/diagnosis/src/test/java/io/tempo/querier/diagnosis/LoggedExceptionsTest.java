@@ -127,6 +127,25 @@ class LoggedExceptionsTest {
         }
     }
 
+    @Test
+    void anEarlierExceptionDoesNotExplainAFailedCall() throws Exception {
+        Call call = client("web", 1).with("server.address", "bank").with("http.status_code", "503");
+        for (Call root :
+                List.of(
+                        failed("web", warned("Cache", "is cold"), call),
+                        failed("web", call, warned("Cache", "is cold")),
+                        failed("web", inner(logged("Cache", "is cold")), call))) {
+            for (ToLongFunction<ResourceSpans> blocks :
+                    List.<ToLongFunction<ResourceSpans>>of(_ -> 0, LoggedExceptionsTest::apart)) {
+                SpanSource source = new SpanSource().add(1000, REQUESTS, root).inBlocks(blocks);
+
+                assertThat(source.ask(traces -> ErrorGroups.report(traces, ALL, 10)).groups())
+                        .extracting(ErrorReport.Group::message)
+                        .containsExactly("HTTP 503 from bank");
+            }
+        }
+    }
+
     private static ErrorReport.Group onlyGroup(SpanSource source, String expected)
             throws Exception {
         List<ErrorReport.Group> groups =

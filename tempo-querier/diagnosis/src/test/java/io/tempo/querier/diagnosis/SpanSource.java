@@ -35,6 +35,7 @@ public final class SpanSource {
 
     private static final String VERSION = "service.version";
     private static final String ENVIRONMENT = "deployment.environment.name";
+    private static final String NAMESPACE = "k8s.namespace.name";
     private static final long SECOND = 1_000_000_000;
 
     private final TracesData.Builder spans = TracesData.newBuilder();
@@ -167,7 +168,7 @@ public final class SpanSource {
         }
         call.change().accept(span);
         span.getAttributesList().stream()
-                .filter(one -> one.getKey().equals(VERSION) || one.getKey().equals(ENVIRONMENT))
+                .filter(one -> List.of(VERSION, ENVIRONMENT, NAMESPACE).contains(one.getKey()))
                 .forEach(resource.getResourceBuilder()::addAttributes);
         return end;
     }

@@ -3,6 +3,7 @@ package io.tempo.querier.facts;
 import com.google.common.collect.Iterables;
 
 import io.tempo.core.calls.CallTarget;
+import io.tempo.core.calls.Calls;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.index.facts.BoundarySpan;
 import io.tempo.core.index.facts.Durations;
@@ -13,6 +14,7 @@ import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.split.SourceId;
 import io.tempo.core.traceql.SpanKind;
 import io.tempo.querier.facts.join.FragmentJoin;
+import io.tempo.querier.facts.join.JoinedCalls;
 import io.tempo.querier.facts.join.OrphanParents;
 import io.tempo.querier.facts.join.SharedIdCalls;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
@@ -25,7 +27,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntToDoubleFunction;
 import java.util.function.ToDoubleFunction;
 import java.util.function.UnaryOperator;
 
@@ -274,9 +278,8 @@ public final class CallCounts {
             if (type.call() != null) {
                 calls[number] = histogramOf(new Group(type.service(), type.call(), each));
             }
-            if (type.isEntry() && type.kind() != SpanKind.CLIENT) {
-                SpanDimensions.Call none = new SpanDimensions.Call("", "", type.outcome());
-                requests[number] = histogramOf(new Group(type.service(), none, each));
+            if (type.isRequest() && !type.isSkippedSidecar()) {
+                requests[number] = histogramOf(new Group(type.service(), requestOf(type), each));
             }
         }
     }
@@ -285,7 +288,7 @@ public final class CallCounts {
      * Corrects the counts for calls whose caller and callee have their spans in different blocks.
      * Counted by itself, the caller's block saw a call that nobody answered, and the callee's block
      * saw no call at all. This method subtracts the unanswered call, and adds a call between the
-     * two services. It follows the rules of {@link io.tempo.core.calls.Calls}.
+     * two services. It follows the rules of {@link Calls}.
      *
      * @param weights by the key of a source, how many stored spans each of its joined spans stands
      *     for; 0 if its spans were not counted
@@ -301,8 +304,19 @@ public final class CallCounts {
             }
             List<FragmentJoin.Fragment> fragments = join.fragments(trace);
             OrphanParents boundarySpans = new OrphanParents(fragments);
-            if (SharedIdCalls.areIn(boundarySpans)) {
+            boolean needsAll = JoinedCalls.areNeeded(fragments, boundarySpans);
+            if (needsAll || SharedIdCalls.areIn(boundarySpans)) {
                 sharedIdTraces.add(join.key(trace));
+            }
+            Optional<JoinedCalls> whole =
+                    needsAll ? JoinedCalls.of(fragments, boundarySpans) : Optional.empty();
+            if (whole.isPresent()) {
+                recount(
+                        whole.get(),
+                        spec,
+                        fragment ->
+                                weights.applyAsDouble(fragments.get(fragment).source().source()));
+                continue;
             }
             Set<BoundarySpan> answered = new HashSet<>();
             List<OrphanParents.Orphan> misplaced = SharedIdCalls.misplacedServers(boundarySpans);
@@ -351,7 +365,50 @@ public final class CallCounts {
         foldIfFull();
     }
 
-    /** The keys of the traces in which {@link #addLinks} has found {@link SharedIdCalls}. */
+    /** Replaces what each fragment has counted by the calls and requests of the whole trace. */
+    private void recount(JoinedCalls whole, CountSpec spec, IntToDoubleFunction weights) {
+        for (int number = 0; number < whole.spans().size(); number++) {
+            BoundarySpan span = whole.spans().get(number).span();
+            double weight = weights.applyAsDouble(whole.spans().get(number).fragment());
+            if (weight == 0 || !spec.covers(span.second())) {
+                continue;
+            }
+            SpanDimensions type = span.type();
+            double before = weight * type.adjustedCount();
+            double after = weight * whole.weight(number);
+            replace(
+                    new Group(type.service(), type.call(), before),
+                    new Group(type.service(), whole.call(number), after),
+                    span.duration());
+            boolean wasRequest = type.isRequest() && !type.isSkippedSidecar();
+            replace(
+                    new Group(type.service(), wasRequest ? requestOf(type) : null, before),
+                    new Group(
+                            type.service(),
+                            whole.isRequest(number) ? requestOf(type) : null,
+                            after),
+                    0);
+        }
+    }
+
+    /** Moves a span to another group. A group without a call stands for none. */
+    private void replace(Group before, Group after, int duration) {
+        if (before.call != null && !before.equals(after)) {
+            histogramOf(new Group(before.service, before.call, -before.weight)).add(duration, 1);
+        }
+        if (after.call != null && !before.equals(after)) {
+            histogramOf(after).add(duration, 1);
+        }
+    }
+
+    private static SpanDimensions.Call requestOf(SpanDimensions type) {
+        return new SpanDimensions.Call("", "", type.outcome());
+    }
+
+    /**
+     * The keys of the traces of which {@link #addLinks} needs all spans; see {@link SharedIdCalls}
+     * and {@link JoinedCalls}.
+     */
     public KeyBloomFilter sharedIdTraces() {
         KeyBloomFilter traces = new KeyBloomFilter(sharedIdTraces.size());
         sharedIdTraces.forEach(traces::add);
@@ -360,7 +417,9 @@ public final class CallCounts {
 
     private static boolean answers(SpanDimensions child, SpanDimensions parent) {
         return !child.service().equals(parent.service())
-                || ((child.kind() == SpanKind.SERVER || child.kind() == SpanKind.CLIENT)
+                || ((child.kind() == SpanKind.SERVER
+                                || (child.kind() == SpanKind.CLIENT
+                                        && !Calls.isStep(child.operation(), child.hasError())))
                         && (child.hasError() || !parent.hasError()));
     }
 

@@ -23,7 +23,7 @@ import java.util.EnumSet;
  *
  * @param parents the spans that may have a child in another block; see {@link OrphanSpans#parents}
  * @param withSharedIds the traces of which all spans may form such a pair; see {@link
- *     SharedIdCalls}
+ *     SharedIdCalls} and {@link io.tempo.querier.facts.join.JoinedCalls}
  */
 public record CountSpans(
         SelectedTraces choice,
@@ -73,11 +73,16 @@ public record CountSpans(
                         ? null
                         : new SpanCounter(answer.countTable(spec), traces, weight);
         CallCounts.Counter calls = withCalls ? answer.calls.counter(traces, weight) : null;
+        EnumSet<SpanFacts.Page> pages = EnumSet.of(SpanFacts.Page.COUNTS);
+        if (withBoundarySpans) {
+            pages.add(SpanFacts.Page.IDS);
+            if (!withSharedIds.isEmpty()) {
+                pages.add(SpanFacts.Page.TREES);
+            }
+        }
         source.readSpans(
                 rows,
-                withBoundarySpans
-                        ? EnumSet.of(SpanFacts.Page.COUNTS, SpanFacts.Page.IDS)
-                        : EnumSet.of(SpanFacts.Page.COUNTS),
+                pages,
                 (row, chunk, from, to) -> {
                     long first = traces.second(row);
                     for (int span = from; span < to; span++) {
@@ -119,7 +124,8 @@ public record CountSpans(
         boolean wantsAll = withSharedIds.mayHave(key);
         for (int span = from; span < to; span++) {
             if (wantsAll || parents.mayHave(OrphanSpans.keyOf(key, chunk.id(span)))) {
-                answer.fragments.add(BoundarySpan.ofParent(traces, row, chunk, span));
+                int parent = wantsAll ? Math.max(-1, chunk.parent(span) - from) : -1;
+                answer.fragments.add(BoundarySpan.ofParent(traces, row, chunk, span, parent));
             }
         }
     }

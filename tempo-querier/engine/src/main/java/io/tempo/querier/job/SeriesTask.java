@@ -95,7 +95,10 @@ public boolean isOfSubset() { return subset < 1; }
 
     @Override
     public boolean needsWholeTraces() {
-        return parsed.hints().findBoolean("join").orElse(true) && SpanRelations.needsWholeTraces(parsed);
+        // Only the root of a Jaeger trace has its weight. Other weights need no join, so it is optional.
+        return parsed.hints().findBoolean("join")
+                .map(join -> join && (plan.extrapolates() || SpanRelations.needsWholeTraces(parsed)))
+                .orElseGet(() -> SpanRelations.needsWholeTraces(parsed));
     }
 
     @Override

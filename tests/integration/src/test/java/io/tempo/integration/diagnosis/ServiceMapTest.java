@@ -128,6 +128,37 @@ class ServiceMapTest {
     }
 
     @Test
+    void sidecarsAndPoolsAreNoCalls() throws Exception {
+        Sent cart =
+                root("nginx")
+                        .answeredBy("web")
+                        .calls("server.address=cart")
+                        .answeredBy("linkerd-proxy")
+                        .calls()
+                        .answeredBy("linkerd-proxy")
+                        .calls()
+                        .answeredBy("cart");
+        cart.calls(DATABASE).span.setName("pg-pool.connect");
+        cart.calls(DATABASE).fails();
+
+        assertThat(edges(""))
+                .containsExactlyInAnyOrder(
+                        "nginx > web: 0 of 1",
+                        "web > cart: 0 of 1",
+                        "cart > database:postgresql: 1 of 1");
+    }
+
+    @Test
+    void tagValuesWithoutARangeCoverADay() throws Exception {
+        second = Instant.now().getEpochSecond() - 3 * 1800;
+        root("hourly-report");
+        tempo.send(TempoClient.OTLP, request.build().toByteArray());
+
+        assertThat(client.json("/api/search/tag/service.name/values").toString())
+                .contains("hourly-report");
+    }
+
+    @Test
     void partsOfTracesInventNoServers() throws Exception {
         // A clock that is ahead keeps these spans among the newest, however long the test takes.
         second = Instant.now().getEpochSecond() + 600;

@@ -13,7 +13,8 @@ import io.tempo.core.cause.Outcome;
  * @param second the start of the span, in Unix seconds
  * @param duration a bucket of {@link Durations}
  * @param outcome for an orphan, the outcome of the {@link ErrorAnalysis} on it and its siblings
- * @param cause the index of that verdict's cause among the fragment's errors; -1 if it has none
+ * @param cause the index of that verdict's cause among the fragment's errors; -1 if it has none. If
+ *     all spans of a fragment are listed as possible parents, the index of the span's own parent
  */
 public record BoundarySpan(
         SpanDimensions type,
@@ -29,6 +30,12 @@ public record BoundarySpan(
      * another block.
      */
     public static BoundarySpan ofParent(TraceFacts traces, int row, SpanFacts chunk, int span) {
+        return ofParent(traces, row, chunk, span, -1);
+    }
+
+    /** Likewise, with the index of its own parent among the spans of the trace, or -1. */
+    public static BoundarySpan ofParent(
+            TraceFacts traces, int row, SpanFacts chunk, int span, int parent) {
         return new BoundarySpan(
                 traces.spanType(chunk.type(span)),
                 chunk.id(span),
@@ -37,7 +44,7 @@ public record BoundarySpan(
                 chunk.duration(span),
                 Outcome.NO_ERRORS,
                 ErrorAnalysis.Reach.OTHER,
-                -1);
+                parent);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.tempo.core.index.facts;
 
+import io.tempo.core.calls.ProxyRole;
 import io.tempo.core.columns.ByteDictionary;
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.index.file.PageInput;
@@ -44,6 +45,14 @@ final class Dictionary {
     private static final int SUCCESS = 2;
     private static final int DATABASE = 4;
     private static final int POLL = 8;
+    private static final int WEIGHT_OF_TRACE = 16;
+    private static final int PROBE = 32;
+    private static final int SKIPPED_SIDECAR = 64;
+
+    /** The {@link ProxyRole} is in the three bits from this one. */
+    private static final int PROXY_SHIFT = 7;
+
+    private static final List<ProxyRole> ROLES = List.of(ProxyRole.values());
 
     private static final List<SpanKind> KINDS = List.of(SpanKind.values());
     private static final List<SpanOutcome> OUTCOMES = List.of(SpanOutcome.values());
@@ -137,7 +146,11 @@ final class Dictionary {
                 new Deployment(
                         text(spanTypes.getInt(ENVIRONMENT, row)),
                         text(spanTypes.getInt(VERSION, row))),
-                Double.longBitsToDouble(spanTypes.get(ADJUSTED_COUNT, row)));
+                Double.longBitsToDouble(spanTypes.get(ADJUSTED_COUNT, row)),
+                (flags & WEIGHT_OF_TRACE) != 0,
+                (flags & PROBE) != 0,
+                ROLES.get((flags >> PROXY_SHIFT) & 7),
+                (flags & SKIPPED_SIDECAR) != 0);
     }
 
     private ErrorType decodeErrorType(int number) {
@@ -241,7 +254,11 @@ final class Dictionary {
                             (type.isRoot() ? ROOT : 0)
                                     | (type.reportsSuccess() ? SUCCESS : 0)
                                     | (type.isDatabase() ? DATABASE : 0)
-                                    | (type.isPoll() ? POLL : 0))
+                                    | (type.isPoll() ? POLL : 0)
+                                    | (type.isWeightOfTrace() ? WEIGHT_OF_TRACE : 0)
+                                    | (type.isProbe() ? PROBE : 0)
+                                    | (type.isSkippedSidecar() ? SKIPPED_SIDECAR : 0)
+                                    | (type.proxy().ordinal() << PROXY_SHIFT))
                     .set(ENVIRONMENT, name(type.deployment().environment()))
                     .set(VERSION, name(type.deployment().version()))
                     .set(PEER, name(type.peer()))

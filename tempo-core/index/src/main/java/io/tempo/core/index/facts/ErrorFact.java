@@ -35,6 +35,12 @@ public record ErrorFact(
                 trace, spanId, span, type, message, startMillis, endMillis, changed, adjustedCount);
     }
 
+    /** Returns a copy of this error with another weight. */
+    public ErrorFact withAdjustedCount(double count) {
+        return new ErrorFact(
+                trace, spanId, span, type, message, startMillis, endMillis, traits, count);
+    }
+
     /** Returns a copy of this error with another type. */
     public ErrorFact with(ErrorType other) {
         return new ErrorFact(

@@ -4,6 +4,7 @@ import com.google.common.base.Suppliers;
 import com.google.common.math.LongMath;
 import com.google.common.primitives.Longs;
 
+import io.tempo.core.calls.ProxyRole;
 import io.tempo.core.cause.Background;
 import io.tempo.core.cause.DetailsReader;
 import io.tempo.core.cause.ErrorAnalysis;
@@ -86,7 +87,11 @@ final class FactBuilder {
                     "",
                     null,
                     Deployment.UNKNOWN,
-                    1);
+                    1,
+                    false,
+                    false,
+                    ProxyRole.NONE,
+                    false);
 
     private final TraceTable table;
     private final int[] firstSpan;
@@ -213,8 +218,11 @@ final class FactBuilder {
         boolean isBackground = from < to && background.isTrace(trace);
         List<ErrorAnalysis> verdicts = judge(trace, tops == 1 && !isBackground);
         ErrorAnalysis ofTop = verdictOf(top - from, verdicts);
-        boolean isMethod = from < to && methods.applyAsInt(sentNames.ids()[top]) != NameList.NONE;
-        int name = isMethod && spanCount > 1 ? naming.get().namingSpanOf(trace) : -1;
+        boolean lacksName =
+                spanCount > 1
+                        && (methods.applyAsInt(sentNames.ids()[top]) != NameList.NONE
+                                || types.of(top).proxy() != ProxyRole.NONE);
+        int name = lacksName ? naming.get().namingSpanOf(trace) : -1;
         traces.add(
                 table.traceId(trace),
                 from < to ? types.numberOf(top) : traces.numberOf(NO_SPAN),

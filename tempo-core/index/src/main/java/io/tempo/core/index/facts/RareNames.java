@@ -116,7 +116,8 @@ final class RareNames {
         IntStream.Builder firsts = IntStream.builder();
         int[] numbers = new int[keys.size()];
         for (int series = 0; series < numbers.length; series++) {
-            long hash = keys.get(series).kind().ordinal();
+            long hash =
+                    2L * keys.get(series).kind().ordinal() + (keys.get(series).isProbe() ? 1 : 0);
             for (Field<?> field : fields) {
                 hash += field.hashOf(series);
             }
@@ -145,7 +146,8 @@ final class RareNames {
                         operations.valueOf(series),
                         errors.valueOf(series),
                         deployments.valueOf(series),
-                        adjustedCounts.valueOf(series));
+                        adjustedCounts.valueOf(series),
+                        key.isProbe());
     }
 
     /** The values of one field of the keys, such as the route, each with an id. */

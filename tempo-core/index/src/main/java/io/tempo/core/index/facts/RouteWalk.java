@@ -4,6 +4,7 @@ import com.google.common.math.LongMath;
 import com.google.common.primitives.Ints;
 import com.google.common.primitives.Longs;
 
+import io.tempo.core.calls.ProxyRole;
 import io.tempo.core.cause.ErrorAnalysis;
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
@@ -106,6 +107,9 @@ public final class RouteWalk {
     private int[] path = {};
     private int entry;
 
+    /** Whether the current trace is a health check or a scrape, with all its calls. */
+    private boolean isProbe;
+
     /** Creates an instance for the traces that {@code traces} summarizes. */
     public RouteWalk(TraceFacts traces) {
         this.traces = traces;
@@ -131,6 +135,10 @@ public final class RouteWalk {
         if (traces.isBackground(row)) {
             return;
         }
+        SpanDimensions top = traces.spanType(traces.top(row));
+        SpanDimensions named =
+                top.isRoot() && top.proxy() != ProxyRole.NONE ? traces.name(row) : null;
+        isProbe = top.isProbe() || (named != null && named.isProbe());
         link(spans, from, to - from);
         long start = traces.second(row);
         for (entry = 0; entry < to - from; entry++) {
@@ -319,6 +327,7 @@ public final class RouteWalk {
         long combination =
                 TraceOrder.mix((long) typeNumbers[entry] << Integer.SIZE | typeNumbers[span])
                         + ((other == NONE ? -1L : typeNumbers[other]) << Byte.SIZE
+                                | (isProbe ? 1 << 7 : 0)
                                 | kind.ordinal() << 1
                                 | (isRoute(entry) ? 1 : 0));
         int known = combinations.size();
@@ -353,7 +362,8 @@ public final class RouteWalk {
                         : kind == Kind.QUEUE ? types[other].operation() : "",
                 "",
                 type.deployment(),
-                types[entry].adjustedCount());
+                types[entry].adjustedCount(),
+                isProbe);
     }
 
     private String routeOf(int span) {
@@ -404,7 +414,8 @@ public final class RouteWalk {
                             group.operation(),
                             groupIds.computeIfAbsent(group, ErrorKey::id),
                             types[span].deployment(),
-                            error.adjustedCount());
+                            error.adjustedCount(),
+                            isProbe);
             visitor.visit(numberOf(key), error.second(), 1, totals[entries[span]] / 1000);
         }
     }

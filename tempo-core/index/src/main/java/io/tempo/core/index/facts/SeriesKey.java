@@ -19,6 +19,7 @@ import java.util.stream.Stream;
  * @param operation the operation of the producer span, or of the span in which an error began
  * @param error the {@linkplain io.tempo.core.cause.ErrorKey#id id} of an error's group
  * @param adjustedCount how many real requests each counted one stands for, because of sampling
+ * @param isProbe whether the series counts the traces of health checks and scrapes, not of users
  */
 public record SeriesKey(
         String service,
@@ -29,7 +30,8 @@ public record SeriesKey(
         String operation,
         String error,
         Deployment deployment,
-        double adjustedCount) {
+        double adjustedCount,
+        boolean isProbe) {
 
     /**
      * What a series counts, and which duration it measures. The order of the constants is part of
@@ -99,7 +101,7 @@ public record SeriesKey(
 
     /** Returns a key with only a service, a route and a kind. */
     public static SeriesKey of(String service, String route, Kind kind) {
-        return new SeriesKey(service, route, kind, "", "", "", "", Deployment.UNKNOWN, 1);
+        return new SeriesKey(service, route, kind, "", "", "", "", Deployment.UNKNOWN, 1, false);
     }
 
     /**
@@ -109,7 +111,7 @@ public record SeriesKey(
     public String text() {
         return Stream.of(service, kind.name(), peer, otherService, operation, error, route)
                 .map(part -> part.length() + ":" + part)
-                .collect(Collectors.joining());
+                .collect(Collectors.joining("", "", isProbe ? "probe" : ""));
     }
 
     /**
@@ -118,13 +120,31 @@ public record SeriesKey(
      */
     public SeriesKey pooled() {
         return new SeriesKey(
-                service, route, kind, peer, otherService, operation, error, Deployment.UNKNOWN, 1);
+                service,
+                route,
+                kind,
+                peer,
+                otherService,
+                operation,
+                error,
+                Deployment.UNKNOWN,
+                1,
+                isProbe);
     }
 
     /** Returns this key with another kind, and without its deployment and sampling weight. */
     public SeriesKey as(Kind other) {
         return new SeriesKey(
-                service, route, other, peer, otherService, operation, error, Deployment.UNKNOWN, 1);
+                service,
+                route,
+                other,
+                peer,
+                otherService,
+                operation,
+                error,
+                Deployment.UNKNOWN,
+                1,
+                isProbe);
     }
 
     /**
@@ -138,7 +158,16 @@ public record SeriesKey(
     /** Returns this key with another route, and without its deployment and sampling weight. */
     public SeriesKey in(String other) {
         return new SeriesKey(
-                service, other, kind, peer, otherService, operation, error, Deployment.UNKNOWN, 1);
+                service,
+                other,
+                kind,
+                peer,
+                otherService,
+                operation,
+                error,
+                Deployment.UNKNOWN,
+                1,
+                isProbe);
     }
 
     /** Returns this key with another dependency. */
@@ -152,7 +181,23 @@ public record SeriesKey(
                 operation,
                 error,
                 deployment,
-                adjustedCount);
+                adjustedCount,
+                isProbe);
+    }
+
+    /** Returns this key for the traces of probes, or for those of users. */
+    public SeriesKey ofProbes(boolean probes) {
+        return new SeriesKey(
+                service,
+                route,
+                kind,
+                peer,
+                otherService,
+                operation,
+                error,
+                deployment,
+                adjustedCount,
+                probes);
     }
 
     /** Returns this key with its sampling weight multiplied by {@code weight}. */
@@ -168,12 +213,18 @@ public record SeriesKey(
                         operation,
                         error,
                         deployment,
-                        weight * adjustedCount);
+                        weight * adjustedCount,
+                        isProbe);
     }
 
     /** Writes this key in the form that {@link #read} reads. */
     public void write(PageOutput out) {
-        out.writeByte(kind.ordinal());
+        // The kind of a probe's series is padded to two bytes, which release 0.9 reads as the same
+        // varint. So both can use each other's indexes and job results.
+        out.writeByte(kind.ordinal() | (isProbe ? 0x80 : 0));
+        if (isProbe) {
+            out.writeByte(0);
+        }
         Stream.of(
                         service,
                         route,
@@ -193,7 +244,9 @@ public record SeriesKey(
      * @throws IOException if the input is not a valid key
      */
     public static SeriesKey read(PageInput in) throws IOException {
+        int before = in.remaining();
         Kind kind = KINDS.get(in.readVarint(KINDS.size() - 1));
+        boolean isProbe = before - in.remaining() > 1;
         return new SeriesKey(
                 in.readText(),
                 in.readText(),
@@ -203,6 +256,7 @@ public record SeriesKey(
                 in.readText(),
                 in.readText(),
                 new Deployment(in.readText(), in.readText()),
-                in.readDouble());
+                in.readDouble(),
+                isProbe);
     }
 }

@@ -1,5 +1,6 @@
 package io.tempo.core.index.facts;
 
+import io.tempo.core.calls.ProxyRole;
 import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.traceql.SpanKind;
@@ -17,8 +18,11 @@ import io.tempo.core.traceql.SpanKind;
  * @param peer the dependency that a client or producer span calls; otherwise ""
  * @param call the call that each of the spans represents in the service map; null if they represent
  *     none
- * @param adjustedCount how many spans each one represents according to its sampling threshold; 1
- *     without a threshold
+ * @param adjustedCount how many spans each one represents because of sampling
+ * @param isWeightOfTrace whether that count also holds for the trace's spans in other fragments
+ * @param isProbe whether the spans are health checks or scrapes, if they begin their trace
+ * @param isSkippedSidecar whether the spans only pass a call on; see {@link
+ *     io.tempo.core.calls.Sidecars}
  */
 public record SpanDimensions(
         String service,
@@ -32,12 +36,15 @@ public record SpanDimensions(
         String peer,
         Call call,
         Deployment deployment,
-        double adjustedCount) {
+        double adjustedCount,
+        boolean isWeightOfTrace,
+        boolean isProbe,
+        ProxyRole proxy,
+        boolean isSkippedSidecar) {
     /**
      * A call between services or to a dependency, described by the TraceQL intrinsics of its span.
      *
-     * @param parentService the full name of the service of the span's parent; "" if it has no
-     *     parent
+     * @param parentService the full name of the service of the span's caller; "" if it has none
      * @param target a {@link io.tempo.core.calls.CallTarget#text}
      */
     public record Call(String parentService, String target, SpanOutcome outcome) {}
@@ -66,5 +73,10 @@ public record SpanDimensions(
      */
     public boolean isEntry() {
         return isRoot || kind == SpanKind.SERVER || kind == SpanKind.CONSUMER;
+    }
+
+    /** Returns whether the service map counts the spans as requests to their service. */
+    public boolean isRequest() {
+        return isEntry() && kind != SpanKind.CLIENT;
     }
 }

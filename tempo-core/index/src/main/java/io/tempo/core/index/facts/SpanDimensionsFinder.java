@@ -1,16 +1,18 @@
 package io.tempo.core.index.facts;
 
 import io.tempo.core.calls.Calls;
+import io.tempo.core.calls.Proxies;
+import io.tempo.core.calls.ProxyRole;
+import io.tempo.core.calls.Sidecars;
 import io.tempo.core.columns.CallParents;
 import io.tempo.core.columns.SpanOutcomes;
+import io.tempo.core.columns.SpanWeights;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
-import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.Conventions;
 import io.tempo.core.model.SpanOutcome;
-import io.tempo.core.model.TraceState;
 import io.tempo.core.names.Dependencies;
 import io.tempo.core.names.NameList;
 import io.tempo.core.names.OperationNamer;
@@ -45,14 +47,14 @@ final class SpanDimensionsFinder {
     private final Dependencies dependencies;
     private final StringColumn targets;
     private final StringColumn callOutcomes;
-    private final StringColumn traceStates;
+    private final Sidecars sidecars;
+    private final Proxies proxies;
+    private final Probes probes;
+    private final SpanWeights weights;
     private final IntUnaryOperator responses;
     private final IntUnaryOperator polls;
     private final int[] resources;
     private final List<Deployment> deployments;
-
-    /** The adjusted count of each distinct trace state; 0 until it is needed. */
-    private final double[] adjustedCounts;
 
     SpanDimensionsFinder(TraceTable table) {
         parents = CallParents.of(table);
@@ -66,8 +68,10 @@ final class SpanDimensionsFinder {
         Calls calls = Calls.of(table);
         targets = calls.targets();
         callOutcomes = calls.outcomes();
-        traceStates = table.strings(StringField.SPAN_TRACE_STATE);
-        adjustedCounts = new double[traceStates.strings().size()];
+        sidecars = calls.sidecars();
+        proxies = new Proxies(table);
+        probes = new Probes(table, operations);
+        weights = new SpanWeights(table);
         List<String> codes =
                 Stream.concat(Conventions.HTTP_STATUS.stream(), Conventions.RPC_STATUS.stream())
                         .toList();
@@ -112,17 +116,23 @@ final class SpanDimensionsFinder {
         SpanKind kind = kindOf(span);
         boolean isOutgoing = kind == SpanKind.CLIENT || kind == SpanKind.PRODUCER;
         int target = targets.ids()[span];
+        ProxyRole proxy = proxies.roleOf(span);
         int flags =
                 kind.ordinal()
                         | outcomes.apply(span).ordinal() << 3
                         | (isRoot(span) ? 1 << 6 : 0)
                         | (!isOutgoing && reportsSuccess(span) ? 1 << 7 : 0)
                         | (isDatabase(span, kind) ? 1 << 8 : 0)
-                        | (isPoll(span, kind) ? 1 << 12 : 0);
+                        | (isPoll(span, kind) ? 1 << 12 : 0)
+                        | (weights.isOfTrace(span) ? 1 << 13 : 0)
+                        | (isProbe(span, kind, proxy) ? 1 << 14 : 0)
+                        | (sidecars.skipped().get(span) ? 1 << 15 : 0)
+                        | proxy.ordinal() << 16;
         long hash = mix(0, services.idOf(span), operations.idOf(span));
         hash = mix(hash, flags, isOutgoing ? dependencies.idOf(span) : NameList.NONE);
         if (target != NameList.NONE) {
-            int caller = parents[span] < 0 ? NameList.NONE : services.idOf(parents[span]);
+            int above = sidecars.callers()[span];
+            int caller = above < 0 ? NameList.NONE : services.idOf(above);
             hash = mix(mix(hash, target, caller), callOutcomes.ids()[span], 0);
         }
         Deployment deployment = deployments.get(resources[span]);
@@ -131,7 +141,7 @@ final class SpanDimensionsFinder {
                         hash,
                         deployment.environment().hashCode() & Integer.MAX_VALUE,
                         deployment.version().hashCode() & Integer.MAX_VALUE);
-        return hash + Double.doubleToRawLongBits(adjustedCount(span));
+        return hash + Double.doubleToRawLongBits(weights.of(span));
     }
 
     /** A server that shares the id of its client has a parent even without a parent id. */
@@ -147,6 +157,8 @@ final class SpanDimensionsFinder {
         SpanKind kind = kindOf(span);
         boolean isOutgoing = kind == SpanKind.CLIENT || kind == SpanKind.PRODUCER;
         String callOutcome = callOutcomes.strings().text(callOutcomes.ids()[span]);
+        int caller = sidecars.callers()[span];
+        ProxyRole proxy = proxies.roleOf(span);
         return new SpanDimensions(
                 services.of(span),
                 operations.of(span),
@@ -160,11 +172,23 @@ final class SpanDimensionsFinder {
                 targets.ids()[span] == NameList.NONE
                         ? null
                         : new SpanDimensions.Call(
-                                parents[span] < 0 ? "" : services.of(parents[span]),
+                                caller < 0 ? "" : services.of(caller),
                                 targets.strings().text(targets.ids()[span]),
                                 SpanOutcome.valueOf(callOutcome.toUpperCase(Locale.ROOT))),
                 deployments.get(resources[span]),
-                adjustedCount(span));
+                weights.of(span),
+                weights.isOfTrace(span),
+                isProbe(span, kind, proxy),
+                proxy,
+                sidecars.skipped().get(span));
+    }
+
+    /** Only a span that begins its fragment, or that a proxy has called, can be a probe. */
+    private boolean isProbe(int span, SpanKind kind, ProxyRole proxy) {
+        int parent = parents[span];
+        return (kind == SpanKind.SERVER || kind == SpanKind.UNSPECIFIED)
+                && (parent < 0 || proxies.roleOf(parent) != ProxyRole.NONE)
+                && probes.isProbe(span, proxy != ProxyRole.NONE, parent < 0 && !isRoot(span));
     }
 
     /** Returns the kind of a span. Kinds that OTLP does not define count as unspecified. */
@@ -182,19 +206,5 @@ final class SpanDimensionsFinder {
 
     private boolean reportsSuccess(int span) {
         return statuses[span] == Status.OK.code() || responses.applyAsInt(span) != NameList.NONE;
-    }
-
-    private double adjustedCount(int span) {
-        int state = traceStates.ids()[span];
-        if (adjustedCounts[state] == 0) {
-            adjustedCounts[state] = countOfState(state);
-        }
-        return adjustedCounts[state];
-    }
-
-    private double countOfState(int state) {
-        byte[] text = traceStates.strings().get(state);
-        long threshold = TraceState.threshold(text, 0, text.length);
-        return threshold < 0 ? 1 : TraceState.adjustedCount(threshold);
     }
 }

@@ -35,6 +35,7 @@ public final class IndexFile implements Cacheable {
     private final ByteBuffer tail;
     private final IndexHead head;
     private final int headChecksum;
+    private final boolean isOutdated;
     private final Map<UUID, Integer> memberNumbers = new HashMap<>();
 
     /**
@@ -78,7 +79,9 @@ public final class IndexFile implements Cacheable {
             IndexCache cache,
             ByteBuffer tail,
             IndexHead head,
-            int headChecksum) {
+            int headChecksum,
+            boolean isOutdated) {
+        this.isOutdated = isOutdated;
         this.key = key;
         this.reader = reader;
         this.cache = cache;
@@ -129,7 +132,7 @@ public final class IndexFile implements Cacheable {
         }
         try {
             IndexHead head = IndexHead.decode(new PageInput(bytes), offset);
-            return new IndexFile(key, reader, cache, tail, head, checksum);
+            return new IndexFile(key, reader, cache, tail, head, checksum, false);
         } catch (IOException e) {
             throw new DamagedIndexException(key, "head: " + e.getMessage());
         }
@@ -142,6 +145,19 @@ public final class IndexFile implements Cacheable {
         } catch (EOFException e) {
             throw new DamagedIndexException(key, "it is shorter than " + reader.size() + " bytes");
         }
+    }
+
+    /** Returns this file as one to be made again, without the parts whose names have a prefix. */
+    public IndexFile outdated(List<String> prefixes) {
+        Map<String, List<IndexPage>> parts = new HashMap<>(head.parts());
+        parts.keySet().removeIf(name -> prefixes.stream().anyMatch(name::startsWith));
+        return new IndexFile(
+                key, reader, cache, tail, new IndexHead(members(), parts), headChecksum, true);
+    }
+
+    /** Whether it is the result of {@link #outdated}. */
+    public boolean isOutdated() {
+        return isOutdated;
     }
 
     /** The key of the file in the store. */

@@ -36,6 +36,7 @@ public final class FlatQuery {
     private final boolean comparesAttributes;
     private final boolean namesOperations;
     private final boolean seesRecords;
+    private final boolean extrapolates;
 
     private FlatQuery(
             List<QueryPlan> plans, List<TableColumn> columns, Optional<MetricsPlan> metrics) {
@@ -44,6 +45,7 @@ public final class FlatQuery {
         this.axis = metrics.map(plan -> plan.request().axis());
         this.comparesAttributes = metrics.filter(MetricsPlan::comparesAttributes).isPresent();
         this.seesRecords = plans.stream().anyMatch(QueryPlan::seesRecords);
+        this.extrapolates = metrics.filter(MetricsPlan::extrapolates).isPresent();
         this.namesOperations = columns.containsAll(OperationNamer.COLUMNS);
         if (comparesAttributes) {
             Collections.addAll(
@@ -130,6 +132,11 @@ public final class FlatQuery {
     /** Whether it may read {@code span:operation}. */
     boolean namesOperations() {
         return namesOperations;
+    }
+
+    /** Whether it reads the weights of spans. */
+    boolean extrapolates() {
+        return extrapolates;
     }
 
     /** Whether it asks for log records, which flat tables lack. */

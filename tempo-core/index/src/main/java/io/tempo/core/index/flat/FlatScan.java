@@ -2,11 +2,13 @@ package io.tempo.core.index.flat;
 
 import com.google.common.collect.Sets;
 
+import io.tempo.core.columns.SpanWeights;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TableWithoutLogs;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPage;
+import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.names.OperationNamer;
@@ -127,6 +129,15 @@ public final class FlatScan {
         if (query.comparesAttributes()
                 && directory.chunkRows().stream().mapToLong(rows -> rows).sum()
                         < LEAST_COMPARED_SPANS) {
+            return Optional.empty();
+        }
+        // Only one span of a Jaeger trace has its weight.
+        String sampler =
+                FlatColumns.name(AttributeScope.SPAN, SpanWeights.SAMPLER_TYPE).orElseThrow();
+        if (query.extrapolates()
+                && (directory.covers(sampler)
+                        ? directory.has(sampler)
+                        : stored.mayHave(AttributeScope.SPAN, SpanWeights.SAMPLER_TYPE))) {
             return Optional.empty();
         }
         return query.names().stream()

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -110,11 +111,11 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
         }
         PageOutput directory = new PageOutput();
         timeline.write(directory);
+        Map<RollupView, List<TierBuilder>> summed = new EnumMap<>(RollupView.class);
         Map<RollupSection, ByteBuffer> sections = new HashMap<>();
         for (RollupView view : RollupView.values()) {
             List<Groups> groups = directories.stream().map(each -> each.views().get(view)).toList();
             if (!views.contains(view) || groups.stream().anyMatch(Objects::isNull)) {
-                directory.writeVarint(0);
                 continue;
             }
             List<TierBuilder> tiers = new ArrayList<>();
@@ -123,8 +124,9 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
                 sum.addSections(sections);
                 tiers.add(sum.groups);
             }
-            Groups.write(view.dimensions.size(), tiers, directory);
+            summed.put(view, tiers);
         }
+        Groups.writeAll(summed, directory);
         return new CoarseRollup(ByteBuffer.wrap(directory.toByteArray()), sections);
     }
 

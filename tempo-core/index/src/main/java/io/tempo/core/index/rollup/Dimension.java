@@ -26,6 +26,9 @@ record Dimension(Type type, FieldExpression expression, String text) {
     static final Dimension OPERATION = of(Type.TEXT, "span:operation");
     static final Dimension ROOT = of(Type.CONDITION, "nestedSetParent < 0");
 
+    /** The last dimension of each view. It is stored apart, and only if a span has a weight. */
+    static final Dimension WEIGHT = new Dimension(Type.WEIGHT, condition("true"), "weight");
+
     /** What the value of a dimension is. */
     enum Type {
         /** A field with a string, or none. */
@@ -35,7 +38,9 @@ record Dimension(Type type, FieldExpression expression, String text) {
         /** 1 if the span meets a condition, else 0. */
         CONDITION,
         /** 1 if any span of its trace meets a condition, else 0. */
-        IN_TRACE
+        IN_TRACE,
+        /** The bits of the span's weight from sampling. */
+        WEIGHT
     }
 
     static Dimension of(Type type, String expression) {
@@ -65,7 +70,11 @@ record Dimension(Type type, FieldExpression expression, String text) {
 
     /** What a group has in place of a value if its tier has dropped this dimension. */
     Object blank() {
-        return type == Type.TEXT ? "" : (Object) 0L;
+        return switch (type) {
+            case TEXT -> "";
+            case WEIGHT -> Double.doubleToLongBits(1);
+            case CODE, CONDITION, IN_TRACE -> 0L;
+        };
     }
 
     /** The key of the attribute that stands for it in a table of groups. */

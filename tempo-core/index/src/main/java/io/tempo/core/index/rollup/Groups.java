@@ -5,6 +5,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
+import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.rows.RowTable;
@@ -31,6 +32,9 @@ final class Groups {
 
     private final RowTable table;
 
+    /** By group; null if the rollup has none. Set only while the groups are read. */
+    private double[] weights;
+
     private Groups(
             RollupView view, int[] tierStart, int[] dropped, ByteStrings texts, long[][] values) {
         this.view = view;
@@ -54,10 +58,20 @@ final class Groups {
         return tierStart[tier];
     }
 
+    boolean hasWeights() {
+        return weights != null;
+    }
+
+    /** The weight of each span of a group. */
+    double weight(int group) {
+        return weights == null ? 1 : weights[group];
+    }
+
     /** The values of a group, as {@link TierBuilder#group} takes them. */
     Object[] valuesOf(int group) {
-        Object[] all = new Object[values.length];
-        for (int d = 0; d < all.length; d++) {
+        Object[] all = new Object[values.length + 1];
+        all[values.length] = Double.doubleToLongBits(weight(group));
+        for (int d = 0; d < values.length; d++) {
             long value = values[d][group];
             if (view.dimensions.get(d).type() != Dimension.Type.TEXT) {
                 all[d] = value;
@@ -83,6 +97,10 @@ final class Groups {
                     view.dimensions.get(d),
                     spans.stream().mapToLong(span -> column[span.group()]).toArray());
         }
+        // A weighted query reads trace states, although exemplars do not depend on them.
+        rows.strings.put(
+                StringField.SPAN_TRACE_STATE,
+                new StringColumn(new int[spans.size()], ByteStrings.of("")));
         rows.numbers.put(
                 NumberField.SPAN_START, spans.stream().mapToLong(Candidate::startNanos).toArray());
         rows.numbers.put(
@@ -122,14 +140,41 @@ final class Groups {
     }
 
     long memoryBytes() {
-        return texts.memoryBytes() + table.spanCount() * (4 + 17L * values.length);
+        return texts.memoryBytes()
+                + table.spanCount() * (4 + 17L * values.length + (hasWeights() ? Double.BYTES : 0));
     }
 
-    static void write(int dimensions, List<TierBuilder> tiers, PageOutput out) {
-        out.writeVarint(1);
+    /**
+     * Writes the groups of all views; one that was left out has only a 0. The weights follow at the
+     * end, where release 0.9 ignores them, and only if there are any.
+     */
+    static void writeAll(Map<RollupView, List<TierBuilder>> views, PageOutput out) {
+        PageOutput weights = new PageOutput();
+        boolean hasWeights = false;
+        for (RollupView view : RollupView.values()) {
+            out.writeVarint(views.containsKey(view) ? 1 : 0);
+            if (!views.containsKey(view)) {
+                continue;
+            }
+            write(view.dimensions.size() - 1, views.get(view), out);
+            for (TierBuilder tier : views.get(view)) {
+                weights.writeVarint(tier.has(Dimension.WEIGHT) ? 0 : 1);
+                hasWeights |= !tier.has(Dimension.WEIGHT);
+                for (List<Object> group : tier.groups()) {
+                    weights.writeDouble(Double.longBitsToDouble((Long) group.getLast()));
+                    hasWeights |= !group.getLast().equals(Dimension.WEIGHT.blank());
+                }
+            }
+        }
+        if (hasWeights) {
+            out.writeRaw(weights.toByteArray());
+        }
+    }
+
+    private static void write(int dimensions, List<TierBuilder> tiers, PageOutput out) {
         for (TierBuilder tier : tiers) {
             out.writeVarint(tier.groups().size());
-            out.writeVarint(tier.dropped());
+            out.writeVarint(tier.dropped() & ((1 << dimensions) - 1));
         }
         Map<String, Integer> ids = new LinkedHashMap<>();
         PageOutput columns = new PageOutput();
@@ -150,7 +195,7 @@ final class Groups {
         out.writeRaw(columns.toByteArray());
     }
 
-    /** Reads the groups of all views; a view that was left out has only a 0. */
+    /** Reads what {@link #writeAll} wrote, up to the end of the input. */
     static Map<RollupView, Groups> readAll(PageInput in) throws IOException {
         Map<RollupView, Groups> all = new EnumMap<>(RollupView.class);
         for (RollupView view : RollupView.values()) {
@@ -158,11 +203,29 @@ final class Groups {
                 all.put(view, read(view, in));
             }
         }
+        if (in.remaining() > 0) {
+            for (Groups groups : all.values()) {
+                groups.readWeights(in);
+            }
+        }
         return all;
     }
 
+    private void readWeights(PageInput in) throws IOException {
+        weights = new double[table.spanCount()];
+        for (int tier = 0; tier < view.tiers(); tier++) {
+            dropped[tier] |= in.readVarint(1) * view.bit(Dimension.WEIGHT);
+            for (int group = start(tier); group < start(tier + 1); group++) {
+                weights[group] = in.readDouble();
+                if (!(weights[group] >= 1)) {
+                    throw new IOException("a group has the weight " + weights[group]);
+                }
+            }
+        }
+    }
+
     private static Groups read(RollupView view, PageInput in) throws IOException {
-        int dimensions = view.dimensions.size();
+        int dimensions = view.dimensions.size() - 1;
         int[] dropped = new int[view.tiers()];
         int[] tierStart = new int[view.tiers() + 1];
         for (int tier = 0; tier < view.tiers(); tier++) {

@@ -1,5 +1,7 @@
 package io.tempo.core.index.rollup;
 
+import com.google.common.collect.Maps;
+
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.file.IndexPart;
@@ -89,13 +91,7 @@ final class RollupBuilder implements IndexPart.Builder {
         }
         PageOutput directory = new PageOutput();
         timeline.write(directory);
-        for (RollupView view : RollupView.values()) {
-            if (views.containsKey(view)) {
-                views.get(view).writeGroups(directory);
-            } else {
-                directory.writeVarint(0);
-            }
-        }
+        Groups.writeAll(Maps.transformValues(views, ViewBuilder::tiers), directory);
         byte[] groups = directory.toByteArray();
         long spareBytes = out.spareBytes() - StoredPage.of(groups).length();
         maxBytes = Math.min(maxBytes, spareBytes);

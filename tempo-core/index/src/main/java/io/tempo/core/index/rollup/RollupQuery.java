@@ -150,11 +150,15 @@ public final class RollupQuery {
 
     /** One for each function, or none at all if the rollup has no spans on the axis. */
     private Optional<List<RollupRead>> readings(Rollups rollups, Source source) throws IOException {
-        if (!rollups.has(source.number)
-                || (plan.extrapolates() && mayHaveThresholds(rollups.file(), source))) {
+        if (!rollups.has(source.number)) {
             return Optional.empty();
         }
         Directory directory = rollups.directory(source.number);
+        if (plan.extrapolates()
+                && directory.views().values().stream().noneMatch(Groups::hasWeights)
+                && mayHaveThresholds(rollups.file(), source)) {
+            return Optional.empty();
+        }
         TimeAxis axis = plan.request().axis();
         if (!directory.timeline().overlaps(axis.startNanos(), axis.endNanos())) {
             return Optional.of(List.of());
@@ -170,7 +174,7 @@ public final class RollupQuery {
                 : Optional.empty();
     }
 
-    /** A rollup counts each span once. */
+    /** The rollups of earlier releases have no weights. */
     private static boolean mayHaveThresholds(IndexFile file, Source source) throws IOException {
         BitSet rowGroups = new BitSet();
         rowGroups.set(

@@ -237,9 +237,13 @@ final class RollupRead {
             double nanos = layer.precision.nanos(in.bin);
             if (interval >= 0 && series.counts(nanos)) {
                 target = target < 0 ? seriesOfGroup.applyAsInt(group) : target;
-                series.add(target, interval, nanos, in.count);
+                series.add(target, interval, nanos, in.count, weight(group));
             }
         }
+    }
+
+    private double weight(int group) {
+        return query.isWeighted() ? groups.weight(group) : 1;
     }
 
     private void addTotals(
@@ -252,9 +256,9 @@ final class RollupRead {
                 series.addTotals(
                         seriesOfGroup.applyAsInt(group),
                         interval,
-                        totals.spans,
-                        totals.sum,
-                        totals.lost,
+                        weight(group) * (double) totals.spans,
+                        weight(group) * totals.sum,
+                        weight(group) * totals.lost,
                         (double) totals.minNanos / Totals.NANOS_PER_SECOND,
                         (double) totals.maxNanos / Totals.NANOS_PER_SECOND);
             }

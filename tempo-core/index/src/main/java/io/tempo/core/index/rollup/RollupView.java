@@ -77,7 +77,7 @@ enum RollupView {
 
     RollupView(Intrinsic measure, List<Dimension> dimensions, String... conditions) {
         this.measure = measure;
-        this.dimensions = dimensions;
+        this.dimensions = Stream.concat(dimensions.stream(), Stream.of(Dimension.WEIGHT)).toList();
         this.conditions = Stream.of(conditions).map(Dimension::condition).toList();
     }
 

@@ -1,14 +1,17 @@
 package io.tempo.core.index.rollup;
 
+import com.google.common.primitives.Ints;
+
+import io.tempo.core.columns.SpanWeights;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.index.facts.HashIndex;
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.rows.Filters;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.names.OperationNamer;
+import io.tempo.core.search.TraceOrder;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.FieldExpression.Field;
@@ -117,6 +120,8 @@ final class ViewBuilder {
         /** Names single spans, where the engine would name all. Null in other views. */
         private final OperationNamer operations;
 
+        private final SpanWeights weights;
+
         private int trace = -1;
         private TraceId traceId;
         private long priority;
@@ -132,9 +137,11 @@ final class ViewBuilder {
                                     : NumberField.TRACE_DURATION);
             this.firstSpan = table.traceSpanStart();
             this.operations = view == RollupView.OPERATIONS ? OperationNamer.of(table) : null;
+            this.weights = new SpanWeights(table);
             this.meeting = Bits.none(table.spanCount());
             dimensions.stream()
                     .filter(dimension -> !(dimension.expression() instanceof Field))
+                    .filter(dimension -> !dimension.equals(Dimension.WEIGHT))
                     .forEach(this::markMeeting);
         }
 
@@ -192,6 +199,8 @@ final class ViewBuilder {
             GroupIds ids = new GroupIds(evaluation, fields);
             boolean byOperation = operations != null && tier.has(Dimension.OPERATION);
             HashIndex withOperation = new HashIndex(0);
+            boolean byWeight = tier.has(Dimension.WEIGHT) && weights.mayExceedOne();
+            HashIndex withWeight = new HashIndex(0);
             // The group plus one, by the id times two, plus one if the span is in `meeting`.
             int[] known = new int[64];
             int[] batch = new int[GroupIds.MAX_SPANS];
@@ -204,7 +213,11 @@ final class ViewBuilder {
                     long pair = (long) numbers[i] << Integer.SIZE | operations.idOf(batch[i]);
                     numbers[i] = withOperation.add(pair);
                 }
-                int size = Math.max(ids.size(), withOperation.size());
+                for (int i = 0; byWeight && i < count; i++) {
+                    long bits = Double.doubleToLongBits(weights.rounded(batch[i]));
+                    numbers[i] = withWeight.add(TraceOrder.mix(bits) + numbers[i]);
+                }
+                int size = Ints.max(ids.size(), withOperation.size(), withWeight.size());
                 if (known.length < 2 * size) {
                     known = Arrays.copyOf(known, 4 * size);
                 }
@@ -264,6 +277,7 @@ final class ViewBuilder {
                             case TEXT -> tier.has(dimension) ? text(dimension, span) : null;
                             case CODE -> table.numbers(dimension.codes())[span];
                             case CONDITION, IN_TRACE -> meeting.get(span) ? 1L : 0L;
+                            case WEIGHT -> Double.doubleToLongBits(weights.rounded(span));
                         };
             }
             return values;
@@ -278,8 +292,8 @@ final class ViewBuilder {
         }
     }
 
-    void writeGroups(PageOutput out) {
-        Groups.write(dimensions.size(), tiers, out);
+    List<TierBuilder> tiers() {
+        return tiers;
     }
 
     /** The pages of those of some sections that are this view's and could be built. */

@@ -75,6 +75,10 @@ record ViewQuery(
         return Optional.empty();
     }
 
+    boolean isWeighted() {
+        return (dimensions & view.bit(Dimension.WEIGHT)) != 0;
+    }
+
     boolean hasExemplars() {
         return exemplars.count() > 0;
     }
@@ -112,6 +116,7 @@ record ViewQuery(
                     || !function.argument().map(this::isMeasure).orElse(true)) {
                 return Optional.empty();
             }
+            dimensions = aggregation.isWeighted() ? view.bit(Dimension.WEIGHT) : 0;
             addStages(aggregation.pipeline().stages());
             List<Field> by = function.by().stream().map(this::field).toList();
             return covered && unmet.isEmpty()

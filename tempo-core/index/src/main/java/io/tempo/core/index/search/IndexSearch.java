@@ -5,19 +5,24 @@ import com.google.common.collect.Maps;
 import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.ValueType;
 import io.tempo.core.search.TagNames;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 import io.tempo.core.traceql.Intrinsic;
 import io.tempo.core.traceql.Operator;
+import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.engine.TextComparison;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * Asks an index file which row groups can match a query, and which tag names and values they have.
@@ -51,12 +56,68 @@ public final class IndexSearch {
 
     /** Whether any row group may have a span with the name of log records. */
     public boolean mayHaveLogRecords() throws IOException {
-        BitSet all = new BitSet();
-        all.set(0, file.rowGroups());
         IndexPredicate named =
                 IndexPredicates.of(
                         TraceQl.parseAndValidate("{ " + LoggedExceptions.CONDITION + " }"));
-        return file.pageCount(Summary.PART) > 0 && !matching(all, Window.NONE, named).isEmpty();
+        return isIn(file) && !matching(allRowGroups(), Window.NONE, named).isEmpty();
+    }
+
+    /** Whether a file has a summary. */
+    public static boolean isIn(IndexFile file) {
+        return file.pageCount(Summary.PART) > 0;
+    }
+
+    /** Whether any row group may have a span with a sampling threshold. */
+    public boolean mayHaveThresholds() throws IOException {
+        return !matching(allRowGroups(), Window.NONE, new IndexPredicate.HasThreshold()).isEmpty();
+    }
+
+    /** Whether the summary lists a value of one of some fields that passes a test as text. */
+    public boolean mayHaveValue(List<String> fields, Predicate<String> test) throws IOException {
+        Summary summary = Summary.of(file);
+        for (String name : fields) {
+            if (summary.fields().containsKey(name)
+                    && summary.values(file, name).values().keySet().stream()
+                            .map(
+                                    value ->
+                                            value.type() == ValueType.STRING
+                                                    ? value.text().toStringUtf8()
+                                                    : Long.toString(value.bits()))
+                            .anyMatch(test)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether one of some fields may have values that the summary does not list. */
+    public boolean mayHaveUnlisted(List<String> fields) throws IOException {
+        Summary summary = Summary.of(file);
+        return summary.coverage().fields().cardinality() < file.rowGroups()
+                || fields.stream()
+                        .map(summary.fields()::get)
+                        .anyMatch(field -> field != null && !field.presence().unlisted().isEmpty());
+    }
+
+    /** Whether one of some fields may have one of some texts. */
+    public boolean mayHaveAny(List<String> fields, List<String> texts) throws IOException {
+        List<IndexPredicate> equal = new ArrayList<>();
+        for (String text : texts) {
+            Static.StringValue value = new Static.StringValue(text);
+            TextComparison test = new TextComparison(Operator.EQUAL, value);
+            fields.forEach(
+                    name ->
+                            equal.add(
+                                    new IndexPredicate.Comparison(
+                                            name, Operator.EQUAL, value, test)));
+        }
+        return !matching(allRowGroups(), Window.NONE, new IndexPredicate.AnyOf(equal)).isEmpty();
+    }
+
+    private BitSet allRowGroups() {
+        BitSet all = new BitSet();
+        all.set(0, file.rowGroups());
+        return all;
     }
 
     /** The given row groups that have data in a window, and where a condition may hold. */

@@ -165,6 +165,10 @@ class RollupProperties {
                             "server.port",
                             odd ? pick(random, (Object) "80", -1L) : pick(random, 0L, 443L));
                 }
+                // Weights that are powers of two give the same bits in any order of addition.
+                if (block % 2 == 1 && trace % 3 == 0) {
+                    spans.traceState(id % 2 == 0 ? "ot=th:c" : "").attribute("SampleRate", "8");
+                }
                 spans.end();
             }
         }
@@ -233,7 +237,7 @@ class RollupProperties {
                 + pick(
                         random,
                         "",
-                        "",
+                        " with (extrapolate=true)",
                         " with (sample=true)",
                         " with (exemplars=false)",
                         " with (exemplars=7)");

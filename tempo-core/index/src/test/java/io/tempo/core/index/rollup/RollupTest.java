@@ -181,10 +181,33 @@ class RollupTest {
                         "{ } | rate() by (span.x)",
                         "{ } >> { } | rate()",
                         "{ } | rate() with (sample=0.1)",
-                        "{ } | quantile_over_time(duration, 0.5) with (extrapolate=true)",
                         "{ } | compare({ status = error })",
                         "({ } | rate()) / ({ duration > 1s } | rate())")) {
             assertThat(RollupQuery.of(RolledUpBlocks.plan(query, day))).as(query).isEmpty();
+        }
+    }
+
+    @Test
+    void rollupsAnswerWeightedQueries() throws IOException {
+        TestSpans spans = new TestSpans();
+        for (int t = 1; t <= 300; t++) {
+            spans.begin(t, 1, 0).time(MIDNIGHT + t * SECOND, 1000L * t);
+            spans.traceState(t % 3 == 0 ? "ot=th:c" : "").attribute("SampleRate", 1L + t % 2).end();
+        }
+        IndexFile file = blocks.add(spans.columns(), ONE_ROW_GROUP, MEMORY);
+        TimeAxis axis = TimeAxis.range(MIDNIGHT, MIDNIGHT + DAY, HOUR);
+
+        for (String function :
+                List.of(
+                        "rate()",
+                        "avg_over_time(duration)",
+                        "histogram_over_time(duration)",
+                        "quantile_over_time(duration, 0.9)")) {
+            for (String hint : List.of("", " with (extrapolate=true)")) {
+                assertThat(blocks.compare(file, "{ } | " + function + hint, axis))
+                        .as(function + hint)
+                        .isOne();
+            }
         }
     }
 

@@ -95,6 +95,7 @@ public final class PlanColumns {
                 columns.addAll(TREE);
                 columns.add(NumberField.SPAN_KIND);
                 columns.addAll(ServiceNamer.COLUMNS);
+                columns.add(new TableColumn.AttributeKeys(AttributeScope.SPAN));
             }
             case Column.Computed.TRACE_OUTCOME -> columns.addAll(TraceOutcomes.COLUMNS);
             case Column.Id.TRACE_ID -> columns.add(TableColumn.Derived.TRACE_IDS);

@@ -2,7 +2,6 @@ package io.tempo.core.traceql.engine;
 
 import io.tempo.core.calls.Calls;
 import io.tempo.core.cause.TraceOutcomes;
-import io.tempo.core.columns.CallParents;
 import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.columns.ParentResolver;
 import io.tempo.core.columns.TableWithoutLogs;
@@ -109,7 +108,7 @@ final class TableContext {
             case OPERATION -> OperationNamer.of(table).column();
             case SERVICE -> new ServiceNamer(table).column(spanCount(), span -> span);
             case PARENT_SERVICE -> {
-                int[] callers = CallParents.of(table);
+                int[] callers = Calls.sidecarsOf(table).callers();
                 yield new ServiceNamer(table).column(spanCount(), span -> callers[span]);
             }
             case CALL_TARGET -> calls().targets();

@@ -4,10 +4,14 @@ import io.tempo.core.traceql.MetricsFunction;
 import io.tempo.core.traceql.Pipeline;
 
 /**
- * One function of a metrics query that counts every matching span once, so that it can be computed
- * from counts that were made earlier.
+ * One function of a metrics query that counts every matching span, so that it can be computed from
+ * counts that were made earlier.
  *
  * @param pipeline selects the spans
+ * @param isWeighted whether each span counts with its weight from sampling
  */
 public record Aggregation(
-        Pipeline pipeline, MetricsFunction.OverTime function, ExemplarSlots exemplars) {}
+        Pipeline pipeline,
+        MetricsFunction.OverTime function,
+        ExemplarSlots exemplars,
+        boolean isWeighted) {}

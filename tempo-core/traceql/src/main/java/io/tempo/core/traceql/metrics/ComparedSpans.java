@@ -1,5 +1,6 @@
 package io.tempo.core.traceql.metrics;
 
+import io.tempo.core.columns.SpanWeights;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.traceql.MetricsFunction;
@@ -38,14 +39,14 @@ final class ComparedSpans {
             TableEvaluation evaluation,
             BooleanSupplier cancelled) {
         Bits selected = evaluation.matching(function.filter());
-        AdjustedCounts adjusted = unit.extrapolated() ? new AdjustedCounts(table) : null;
+        SpanWeights adjusted = unit.extrapolated() ? new SpanWeights(table) : null;
         int intervals = unit.axis().intervals();
         Bits candidates = evaluation.candidates();
         ComparedSpans all = new ComparedSpans(candidates.count(0, candidates.size()));
         Consumer<SpanBatch> add =
                 found -> {
                     if (adjusted != null) {
-                        adjusted.load(found);
+                        found.weigh(adjusted);
                     }
                     long[] starts = table.numbers(NumberField.SPAN_START);
                     for (int i = 0; i < found.count; i++) {

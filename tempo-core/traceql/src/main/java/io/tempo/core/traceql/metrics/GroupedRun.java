@@ -1,6 +1,7 @@
 package io.tempo.core.traceql.metrics;
 
 import io.opentelemetry.proto.common.v1.KeyValue;
+import io.tempo.core.columns.SpanWeights;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.traceql.FieldExpression.Field;
@@ -35,7 +36,7 @@ final class GroupedRun {
     private final Accumulator accumulator;
     private final GroupIds groups;
     private final SpanNumbers numbers;
-    private final AdjustedCounts adjusted;
+    private final SpanWeights adjusted;
     private boolean any;
 
     /** Spans that were added; null where nobody wants exemplars. */
@@ -58,7 +59,7 @@ final class GroupedRun {
         this.accumulator = accumulator;
         this.numbers = function.argument().map(evaluation::numbers).orElse(null);
         this.groups = new GroupIds(evaluation, function.by());
-        this.adjusted = unit.extrapolated() ? new AdjustedCounts(table) : null;
+        this.adjusted = unit.extrapolated() ? new SpanWeights(table) : null;
         this.counted = unit.exemplars() > 0 ? Bits.none(table.spanCount()) : null;
     }
 
@@ -104,7 +105,7 @@ final class GroupedRun {
         groups.load(batch.spans, batch.count, batch.groups);
         accumulator.grow(groups.size());
         if (adjusted != null) {
-            adjusted.load(batch);
+            batch.weigh(adjusted);
         }
         accumulator.add(batch);
         if (counted != null) {

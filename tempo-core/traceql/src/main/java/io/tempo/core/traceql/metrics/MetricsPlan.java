@@ -1,6 +1,7 @@
 package io.tempo.core.traceql.metrics;
 
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.columns.SpanWeights;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TableWithoutLogs;
 import io.tempo.core.columns.TraceTable;
@@ -132,7 +133,7 @@ public final class MetricsPlan {
     }
 
     /**
-     * The functions of the query; empty if one compares attributes, extrapolates more than counts,
+     * The functions of the query; empty if one compares attributes,
      * or samples at a given rate. Adaptive sampling only permits an estimate, so exact counts serve
      * it too.
      */
@@ -141,17 +142,16 @@ public final class MetricsPlan {
         for (int u = 0; u < units.size(); u++) {
             MetricsUnit unit = units.get(u);
             if (!(unit.function() instanceof MetricsFunction.OverTime function)
-                    || (unit.extrapolated() && function.argument().isPresent())
                     || unit.sampling().every() > 1) {
                 return List.of();
             }
             ExemplarSlots slots = new ExemplarSlots(unit.axis(), unit.exemplars());
-            all.add(new Aggregation(parts.get(u).pipeline, function, slots));
+            all.add(new Aggregation(parts.get(u).pipeline, function, slots, unit.extrapolated()));
         }
         return all;
     }
 
-    /** Whether spans with a sampling threshold count for those that were left out. */
+    /** Whether sampled spans count for those that were left out. */
     public boolean extrapolates() {
         return units.stream().anyMatch(MetricsUnit::extrapolated);
     }
@@ -189,7 +189,7 @@ public final class MetricsPlan {
                 columns.addAll(ComparedRun.selectionColumns(compare));
             }
             if (unit.extrapolated()) {
-                columns.add(TraceTable.StringField.SPAN_TRACE_STATE);
+                columns.addAll(SpanWeights.COLUMNS);
             }
             if (unit.exemplars() > 0) {
                 columns.add(TableColumn.Derived.TRACE_IDS);

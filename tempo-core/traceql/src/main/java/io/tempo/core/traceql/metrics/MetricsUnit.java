@@ -1,6 +1,7 @@
 package io.tempo.core.traceql.metrics;
 
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.columns.SpanWeights;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
@@ -96,6 +97,9 @@ record MetricsUnit(
         }
         if (exemplars > 0) {
             columns.add(TableColumn.Derived.TRACE_IDS);
+        }
+        if (extrapolated) {
+            columns.addAll(SpanWeights.COLUMNS);
         }
         return columns;
     }

@@ -56,8 +56,9 @@ public final class SeriesInput {
      *
      * @param nanos any duration that {@linkplain #counts counts} and is in the same bucket as
      *     theirs
+     * @param weight of each span
      */
-    public void add(int group, int interval, double nanos, long spans) {
+    public void add(int group, int interval, double nanos, long spans, double weight) {
         if (batch.count == SpanBatch.CAPACITY) {
             flush();
         }
@@ -66,7 +67,12 @@ public final class SeriesInput {
         batch.intervals[at] = interval;
         batch.values[at] = nanos;
         batch.exponents[at] = Math.getExponent(Math.nextDown(Math.max(1, nanos))) + 1;
-        batch.weights[at] = (double) spans;
+        // A scan rounds the weight of each span to what a sketch can count.
+        batch.weights[at] =
+                (double) spans
+                        * (accumulator instanceof Sketches sketches
+                                ? sketches.rounded(weight)
+                                : weight);
     }
 
     /**
@@ -75,12 +81,18 @@ public final class SeriesInput {
      * @param lost what rounding has taken from the sum
      */
     public void addTotals(
-            int group, int interval, long spans, double sum, double lost, double min, double max) {
+            int group,
+            int interval,
+            double spans,
+            double sum,
+            double lost,
+            double min,
+            double max) {
         if (accumulator instanceof Sums sums) {
             sums.addTotal(group, interval, sum, lost, spans);
         } else {
-            add(group, interval, min, 1);
-            add(group, interval, max, 1);
+            add(group, interval, min, 1, 1);
+            add(group, interval, max, 1, 1);
         }
     }
 

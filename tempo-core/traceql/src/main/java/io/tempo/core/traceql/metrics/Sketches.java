@@ -143,6 +143,11 @@ final class Sketches extends Accumulator {
         reservedBytes = bytes;
     }
 
+    /** The weight with which a span counts in a sketch. */
+    double rounded(double weight) {
+        return Math.floor(weight * countPerSpan + 0.5) / countPerSpan;
+    }
+
     boolean isEmpty(int group) {
         return Arrays.stream(cells, group * intervals, (group + 1) * intervals)
                 .allMatch(Objects::isNull);

@@ -1,5 +1,7 @@
 package io.tempo.core.traceql.metrics;
 
+import io.tempo.core.columns.SpanWeights;
+
 /** Some spans and what is known of each, so that loops over columns are long. For one thread. */
 final class SpanBatch {
 
@@ -53,5 +55,12 @@ final class SpanBatch {
             }
         }
         count = kept;
+    }
+
+    /** Multiplies the weights by those that the spans have from sampling. */
+    void weigh(SpanWeights sampled) {
+        for (int i = 0; i < count; i++) {
+            weights[i] *= sampled.rounded(spans[i]);
+        }
     }
 }

@@ -41,7 +41,7 @@ final class Sums extends Accumulator {
     }
 
     /** Adds the sum of some values, and what rounding has taken from it. */
-    void addTotal(int group, int interval, double sum, double itsLoss, long count) {
+    void addTotal(int group, int interval, double sum, double itsLoss, double count) {
         int at = group * intervals + interval;
         add(at, sum);
         lost.cells[at] += itsLoss;

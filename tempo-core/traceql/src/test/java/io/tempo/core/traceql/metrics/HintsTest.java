@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.within;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanTable;
+import io.tempo.core.columns.SpanWeights;
 import io.tempo.core.testing.TestSpans;
 
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -219,7 +221,29 @@ class HintsTest {
                 "ot=th:123456789012345 | 1",
             })
     void theThresholdOfATraceStateSaysForHowManyASpanStands(String state, double count) {
-        assertThat(AdjustedCounts.adjustedCount(state)).isCloseTo(count, within(0.1));
+        TestSpans spans = new TestSpans();
+        spans.begin(1, 1, 0).traceState(state).end();
+
+        assertThat(new SpanWeights(new SpanTable(spans.columns())).rounded(0))
+                .isCloseTo(count, within(0.1));
+    }
+
+    @Test
+    void sampleRatesAndJaegersProbabilityAreWeightsToo() {
+        TestSpans spans = new TestSpans();
+        spans.begin(1, 1, 0).attribute("sampler.type", "probabilistic");
+        spans.attribute("sampler.param", 0.25).end();
+        spans.begin(1, 2, 1).end();
+        spans.begin(1, 3, 1).attribute("SampleRate", 10L).end();
+        spans.begin(1, 4, 1).traceState("ot=th:0").attribute("SampleRate", 10L).end();
+        spans.begin(1, 5, 1).attribute("SampleRate", "0").end();
+        spans.begin(2, 1, 0).attribute("sampler.type", "ratelimiting");
+        spans.attribute("sampler.param", 0.25).end();
+        spans.begin(2, 2, 1).attribute("SampleRate", " 20").end();
+        SpanWeights weights = new SpanWeights(new SpanTable(spans.columns()));
+
+        assertThat(IntStream.range(0, 7).mapToDouble(weights::of))
+                .containsExactlyInAnyOrder(4.0, 4.0, 10.0, 1.0, 4.0, 1.0, 20.0);
     }
 
     @Test

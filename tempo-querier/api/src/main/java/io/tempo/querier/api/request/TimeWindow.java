@@ -1,5 +1,6 @@
 package io.tempo.querier.api.request;
 
+import com.google.common.collect.Comparators;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.model.GoDuration;
 
@@ -18,6 +19,9 @@ import java.util.stream.Stream;
 public record TimeWindow(long startSeconds, long endSeconds) {
 
     private static final long MAX_SECONDS = 0xFFFFFFFFL;
+
+    /** Grafana asks for its menus without a range, and they should list quiet services too. */
+    private static final Duration TAGS = Duration.ofDays(1);
 
     /** All that there is. */
     static final TimeWindow ALL = new TimeWindow(0, MAX_SECONDS);
@@ -66,11 +70,29 @@ public record TimeWindow(long startSeconds, long endSeconds) {
         return start <= latest ? new TimeWindow(start, latest) : recent;
     }
 
+    /** As {@link #parse}; without a range, the last day, as far as a search may cover it. */
+    public static TimeWindow ofTags(
+            Parameters parameters, QueryFrontendConfig config, Duration maxDuration, Instant now)
+            throws ApiException {
+        TimeWindow window = parse(parameters, config, maxDuration, now);
+        if (parameters.text("since").isPresent() || parameters.number("end", MAX_SECONDS, 0) > 0) {
+            return window;
+        }
+        Duration longest = longest(config, maxDuration);
+        Duration length = longest.isZero() ? TAGS : Comparators.min(TAGS, longest);
+        long start = Math.max(0, window.endSeconds - length.toSeconds());
+        return new TimeWindow(Math.min(start, window.startSeconds), window.endSeconds);
+    }
+
+    private static Duration longest(QueryFrontendConfig config, Duration maxDuration) {
+        return maxDuration.isZero() ? config.search().maxDuration() : maxDuration;
+    }
+
     /** A window, unless it is too long. */
     static TimeWindow checked(
             long start, long end, QueryFrontendConfig config, Duration maxDuration)
             throws ApiException {
-        Duration longest = maxDuration.isZero() ? config.search().maxDuration() : maxDuration;
+        Duration longest = longest(config, maxDuration);
         if (!longest.isZero() && end - start > longest.toSeconds()) {
             throw ApiException.badRequest(
                     "the range from start="

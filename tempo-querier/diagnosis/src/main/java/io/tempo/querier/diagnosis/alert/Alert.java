@@ -23,13 +23,19 @@ record Alert(Labels labels, FaultState latest, boolean isLost, Instant startsAt,
     record Labels(
             TenantId tenant,
             String environment,
+            String namespace,
             IncidentKind kind,
             FaultState.Culprit culprit,
             Severity severity) {
 
         static Labels of(TenantId tenant, FaultState fault) {
             return new Labels(
-                    tenant, fault.environment(), fault.kind(), fault.culprit(), fault.severity());
+                    tenant,
+                    fault.environment(),
+                    fault.namespace(),
+                    fault.kind(),
+                    fault.culprit(),
+                    fault.severity());
         }
     }
 }

@@ -42,6 +42,7 @@ final class AlertJson {
     private static final Pattern URL_QUERY = Pattern.compile("(?<=[\\w/])\\?[\\w%.-]++=[^\\s”]*+");
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("HH:mm 'UTC'").withZone(ZoneOffset.UTC);
+    private static final String NAMESPACE = "namespace";
     private static final int MAX_MESSAGE = 200;
     private static final int MAX_SERVICES = 20;
 
@@ -120,15 +121,20 @@ final class AlertJson {
         return own.removeIf(value -> value.asText().isEmpty()).equals(json);
     }
 
-    private static Alert.Labels readLabels(JsonNode json, String environment) {
+    private Alert.Labels readLabels(JsonNode json, String environment) {
         String dependency = json.path("dependency").asText();
         return new Alert.Labels(
                 new TenantId(json.path("tenant").asText()),
                 environment,
+                hasNamespace() ? "" : json.path(NAMESPACE).asText(),
                 IncidentKind.valueOf(json.path("kind").asText().toUpperCase(Locale.ROOT)),
                 new FaultState.Culprit(
                         dependency.isEmpty() ? json.path("service").asText() : "", dependency),
                 Severity.valueOf(json.path("severity").asText().toUpperCase(Locale.ROOT)));
+    }
+
+    private boolean hasNamespace() {
+        return externalLabels.containsKey(NAMESPACE);
     }
 
     private void writeLabels(Alert.Labels labels, ObjectNode json) {
@@ -138,6 +144,8 @@ final class AlertJson {
                 .put("severity", labels.severity().word())
                 .put("kind", labels.kind().word());
         putUnlessEmpty(json, "environment", labels.environment());
+        // The default rules of kube-prometheus mute warnings in the namespace of a critical alert.
+        putUnlessEmpty(json, NAMESPACE, hasNamespace() ? "" : labels.namespace());
         // Unlike the others, this name may come from a user, as the host of a webhook does.
         String dependency = plain(labels.culprit().dependency());
         putUnlessEmpty(json, "dependency", dependency);

@@ -107,7 +107,10 @@ final class AnomalyDetector {
     static List<Anomaly> in(SeriesSet series, CallGraph graph, Set<SeriesKey> skipped)
             throws InterruptedException {
         AnomalyDetector anomalies = new AnomalyDetector(series, graph);
-        series.services().forEach(anomalies::addErrors);
+        for (String service : series.services()) {
+            anomalies.addErrors(service, false);
+            anomalies.addErrors(service, true);
+        }
         for (var group : series.ofAllRoutes().entrySet()) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
@@ -126,8 +129,9 @@ final class AnomalyDetector {
      * failed their request and ones that were handled are counted together. The two cannot be told
      * apart reliably, because the caller's span that shows the handling may be in another block.
      */
-    private void addErrors(String service) {
-        List<SeriesKey> errors = series.keysOf(service, key -> key.kind().isError());
+    private void addErrors(String service, boolean ofProbes) {
+        List<SeriesKey> errors =
+                series.keysOf(service, key -> key.kind().isError() && key.isProbe() == ofProbes);
         List<SeriesKey> failures = new ArrayList<>();
         Multimaps.asMap(
                         Multimaps.index(
@@ -143,7 +147,9 @@ final class AnomalyDetector {
         // Also examine all failures together. Messages that differ in one word form many groups,
         // each of which may be too rare to stand out.
         if (failures.stream().map(SeriesKey::ofAllRoutes).distinct().count() > 1) {
-            addErrorsInRoutes(SeriesKey.of(service, "", SeriesKey.Kind.FAILURES), failures);
+            addErrorsInRoutes(
+                    SeriesKey.of(service, "", SeriesKey.Kind.FAILURES).ofProbes(ofProbes),
+                    failures);
         }
         series.forgetRoutes();
     }
@@ -162,12 +168,10 @@ final class AnomalyDetector {
     private void addErrorsOf(SeriesKey subject, List<SeriesKey> keys) {
         TimeSeries errors = series.sum(keys);
         RequestSums ever = errors.between(0, series.grid().steps());
-        if (ever.stored() < LEAST_REQUESTS && ever.millis() < LONG_MILLIS) {
+        if (ever.stored() < LEAST_REQUESTS && ever.storedMillis() < LONG_MILLIS) {
             return;
         }
-        Signal signal =
-                new ErrorSignal(
-                        keys, errors, series.requestsTo(subject.service(), subject.route()));
+        Signal signal = new ErrorSignal(keys, errors, series.requestsTo(subject));
         TimeSeries failures =
                 series.sum(
                         keys.stream()
@@ -182,9 +186,9 @@ final class AnomalyDetector {
             RequestSums bad = inside.bad();
             boolean isHarmful =
                     fails
-                            ? (bad.stored() >= LEAST_REQUESTS || bad.millis() >= LONG_MILLIS)
+                            ? (bad.stored() >= LEAST_REQUESTS || bad.storedMillis() >= LONG_MILLIS)
                                     && (inside.value() >= FAILED_SHARE
-                                            || bad.requests() >= MANY_FAILURES)
+                                            || bad.stored() >= MANY_FAILURES)
                             : bad.stored() >= LEAST_OTHER_ERRORS
                                     && inside.value() >= OTHER_ERROR_SHARE
                                     && ChangePointSearch.isKnown(run.usual());
@@ -228,6 +232,7 @@ final class AnomalyDetector {
     private List<Period> outagesOf(SeriesKey key) {
         CallGraph.Node own = CallGraph.service(key.service());
         return outages.stream()
+                .filter(one -> key.isProbe() || !one.subject().isProbe())
                 .filter(
                         one ->
                                 one.subject().route().isEmpty()
@@ -309,7 +314,7 @@ final class AnomalyDetector {
             RequestSums before =
                     times.between(start, usual.end())
                             .minus(times.between(start, usual.end(), limit.getValue()));
-            TimeSeries requests = series.requestsTo(subject.service(), limit.getKey().route());
+            TimeSeries requests = series.requestsTo(limit.getKey());
             added +=
                     unusual
                             * (subject.kind() == SeriesKey.Kind.CALLS && slow.calls() > 0
@@ -332,11 +337,12 @@ final class AnomalyDetector {
                                     slow.requests() * before.meanCalls(),
                                     slow.requests() * before.meanMillis()));
         }
+        double storedAdded = added * inside.bad().storedShare();
         boolean isHarmful =
                 ChangePointSearch.isKnown(usual)
                         && inside.bad().stored() >= LEAST_REQUESTS
-                        && (run.badSteps() >= LEAST_SLOW_STEPS || added >= 2 * LONG_MILLIS)
-                        && (added >= LEAST_ADDED_MILLIS
+                        && (run.badSteps() >= LEAST_SLOW_STEPS || storedAdded >= 2 * LONG_MILLIS)
+                        && (storedAdded >= LEAST_ADDED_MILLIS
                                 || (inside.value() >= 0.5
                                         && inside.bad().stored() >= LEAST_PREVAILING))
                         && (added >= ADDED_SHARE * usualTime

@@ -167,7 +167,8 @@ final class ChangePointSearch {
                 Run run = growFrom(step, usual);
                 boolean isLong =
                         !isKnown(run.usual)
-                                && run.usual.limits().bad(run.from, run.to).millis() >= longMillis;
+                                && run.usual.limits().bad(run.from, run.to).storedMillis()
+                                        >= longMillis;
                 if (isLong || (run.score >= SIGNIFICANT && isUnusual(run))) {
                     Run whole = widened(run, free);
                     if (keepsBaseline && continues(last, whole)) {
@@ -352,11 +353,26 @@ final class ChangePointSearch {
         if (!isBad(usual, from, to)) {
             return 0;
         }
-        RequestSums bad = usual.limits().bad(from, to);
-        double all = usual.limits().all(from, to).requests();
-        // Scale down to the stored requests, since requests inferred from sampling weights are no
-        // evidence.
-        return divergence(bad.requests(), all, shareOf(usual)) * bad.stored() / bad.requests();
+        return evidence(Share.of(usual.limits(), from, to), shareOf(usual), usual.all());
+    }
+
+    /**
+     * Returns the {@link #divergence} of the stored requests, since those inferred from sampling
+     * weights are no evidence. A sampler may keep more of the bad requests than of the others.
+     *
+     * @param usual tells how the others are sampled if none of them is stored
+     */
+    private static double evidence(Share observed, double expected, RequestSums usual) {
+        RequestSums bad = observed.bad();
+        RequestSums good = observed.all().minus(bad);
+        double ofGood = (good.stored() > 0 ? good : usual).storedShare();
+        double ofBad = bad.stored() > 0 ? bad.storedShare() : ofGood;
+        return divergence(
+                bad.stored(),
+                observed.all().stored(),
+                ofBad == ofGood
+                        ? expected
+                        : expected * ofBad / (expected * ofBad + (1 - expected) * ofGood));
     }
 
     /**
@@ -403,9 +419,9 @@ final class ChangePointSearch {
         }
         double both = (bad.requests() + usual.bad().requests()) / (all + usual.all().requests());
         double ratio =
-                divergence(bad.requests(), all, both)
-                        + divergence(usual.bad().requests(), usual.all().requests(), both);
-        if (ratio * bad.stored() / bad.requests() < SIGNIFICANT) {
+                evidence(Share.of(limits, run.from, run.to), both, usual.all())
+                        + evidence(new Share(usual.all(), usual.bad()), both, usual.all());
+        if (ratio < SIGNIFICANT) {
             return false;
         }
         if (stepCounts == null) {

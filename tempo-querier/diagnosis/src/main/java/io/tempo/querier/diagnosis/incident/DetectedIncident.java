@@ -199,8 +199,7 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
         SeriesKey subject = worst.subject();
         TimeSeries requests =
                 switch (worst) {
-                    case ErrorAnomaly _, DelayAnomaly _ ->
-                            series.requestsTo(subject.service(), subject.route());
+                    case ErrorAnomaly _, DelayAnomaly _ -> series.requestsTo(subject);
                     case SilenceAnomaly _ -> series.sum(worst.buckets().keySet());
                 };
         return !isOngoing
@@ -212,6 +211,8 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
     boolean repeats(DetectedIncident earlier) {
         return start <= earlier.end + Incidents.RECURRENCE.toSeconds()
                 && kind() == earlier.kind()
+                && fault.affectsUsers(fault.worst())
+                        == earlier.fault.affectsUsers(earlier.fault.worst())
                 && series.environment().equals(earlier.series.environment())
                 && (fault.suspect(kind()).equals(earlier.fault.suspect(kind()))
                         || earlier.fault.isAlike(fault));
@@ -236,6 +237,7 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
                 && (!(fault.worst() instanceof SilenceAnomaly silence)
                         || last >= silence.to()
                         || (last - silence.from() >= SilenceDetector.LEAST_STEPS
-                                && silence.missingBefore(last) >= SilenceDetector.LEAST_MISSING));
+                                && silence.storedMissingBefore(last)
+                                        >= SilenceDetector.LEAST_MISSING));
     }
 }

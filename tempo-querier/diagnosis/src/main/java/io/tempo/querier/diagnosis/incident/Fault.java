@@ -1,5 +1,7 @@
 package io.tempo.querier.diagnosis.incident;
 
+import com.google.common.collect.Sets;
+
 import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
 
@@ -30,7 +32,9 @@ final class Fault {
     private static final double CALLER_BLAME = 0.99;
 
     private static final Comparator<Anomaly> CAUSES_FIRST =
-            Comparator.comparing(Anomaly::kind).thenComparingDouble(anomaly -> -anomaly.harm());
+            Comparator.comparing(Anomaly::kind)
+                    .thenComparing(anomaly -> anomaly.subject().isProbe())
+                    .thenComparingDouble(anomaly -> -anomaly.harm());
 
     /**
      * Anomalies that do at least this share of the worst one's harm count as about equally bad. The
@@ -62,10 +66,14 @@ final class Fault {
      */
     static List<Fault> among(List<Anomaly> anomalies, CallGraph graph) {
         List<Fault> faults = new ArrayList<>();
+        Set<Anomaly> onlyProbes = Sets.newIdentityHashSet();
+        anomalies.stream().filter(one -> !affectsUsers(one, anomalies)).forEach(onlyProbes::add);
         // Begin with the anomalies that are harmful enough to be incidents by themselves, since
         // only these can start a new group. A minor anomaly can only join an existing group.
         Comparator<Anomaly> order =
-                Comparator.comparing((Anomaly one) -> !one.isHarmful()).thenComparing(CAUSES_FIRST);
+                Comparator.comparing((Anomaly one) -> !one.isHarmful())
+                        .thenComparing(onlyProbes::contains)
+                        .thenComparing(CAUSES_FIRST);
         for (Anomaly anomaly : anomalies.stream().sorted(order).toList()) {
             Optional<Fault> known =
                     faults.stream().filter(fault -> fault.explains(anomaly)).findFirst();
@@ -76,6 +84,38 @@ final class Fault {
             }
         }
         return faults;
+    }
+
+    /**
+     * Returns false for an anomaly of health checks or scrapes, unless the requests of their
+     * service's users stop, or mostly fail, at the same time.
+     */
+    boolean affectsUsers(Anomaly anomaly) {
+        return affectsUsers(anomaly, detected);
+    }
+
+    private static boolean affectsUsers(Anomaly anomaly, List<Anomaly> all) {
+        return !anomaly.subject().isProbe()
+                || all.stream()
+                        .filter(one -> !one.subject().isProbe() && one.overlaps(anomaly))
+                        .filter(
+                                one ->
+                                        one.kind() == Anomaly.Kind.BLACKOUT
+                                                || one.subject()
+                                                        .service()
+                                                        .equals(anomaly.subject().service()))
+                        .filter(
+                                one ->
+                                        one.period().startSecond()
+                                                >= anomaly.period().startSecond()
+                                                        - ChangePointSearch.GAP_SECONDS)
+                        .anyMatch(
+                                one ->
+                                        one instanceof SilenceAnomaly
+                                                || (one instanceof ErrorAnomaly errors
+                                                        && errors.fails()
+                                                        && errors.subject().route().isEmpty()
+                                                        && errors.inside().value() >= 0.5));
     }
 
     private boolean explains(Anomaly next) {
@@ -202,6 +242,7 @@ final class Fault {
                 .filter(
                         one ->
                                 one.kind() == worst().kind()
+                                        && one.subject().isProbe() == worst().subject().isProbe()
                                         && (one.equals(worst())
                                                 || (worst().coincidesWith(one)
                                                         && one.harm() >= worst().harm() / 10)));
@@ -400,6 +441,7 @@ final class Fault {
                 .filter(
                         one ->
                                 (one.hasSubjectOf(anomaly) || isPartOf(anomaly, one))
+                                        && one.subject().isProbe() == anomaly.subject().isProbe()
                                         && !one.subject().route().isEmpty()
                                         && one.coincidesWith(anomaly))
                 .min(CAUSES_FIRST)
@@ -434,8 +476,16 @@ final class Fault {
      */
     List<Anomaly> worstOfEachSubject(Anomaly.Kind kind) {
         Map<SeriesKey, Anomaly> worst = new LinkedHashMap<>();
+        // Probes name the fault only if the requests of users do not show it.
+        boolean hasUsers =
+                anomalies.stream()
+                        .anyMatch(
+                                one ->
+                                        one.kind() == kind
+                                                && one.isHarmful()
+                                                && !one.subject().isProbe());
         anomalies.stream()
-                .filter(one -> one.kind() == kind)
+                .filter(one -> one.kind() == kind && !(hasUsers && one.subject().isProbe()))
                 .sorted(CAUSES_FIRST)
                 .forEach(one -> worst.putIfAbsent(one.subject().ofAllRoutes(), one));
         List<Anomaly> named =

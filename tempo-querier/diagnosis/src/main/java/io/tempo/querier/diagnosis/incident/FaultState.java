@@ -11,6 +11,7 @@ import java.util.stream.Collectors;
  * What an alert needs to know about the latest state of a fault.
  *
  * @param id the ID of the incident
+ * @param namespace see {@link AffectedNamespace}; "" if it is unknown, or was not described
  * @param kind the symptom that makes the fault so severe; never {@link IncidentKind#FAILING}
  * @param suspects everything to which a symptom points. The culprit may move among these while the
  *     fault goes on
@@ -21,6 +22,7 @@ import java.util.stream.Collectors;
 public record FaultState(
         String id,
         String environment,
+        String namespace,
         IncidentKind kind,
         Severity severity,
         Culprit culprit,
@@ -54,7 +56,8 @@ public record FaultState(
         }
     }
 
-    static FaultState of(RatedIncident rated, Optional<IncidentReport.Incident> incident) {
+    static FaultState of(
+            RatedIncident rated, String namespace, Optional<IncidentReport.Incident> incident) {
         DetectedIncident detected = rated.detected();
         // All occurrences get the kind and the culprit of the first.
         Fault first = rated.first().fault();
@@ -63,6 +66,7 @@ public record FaultState(
         return new FaultState(
                 detected.id().text(),
                 detected.environment(),
+                namespace,
                 switch (first.cause(symptom)) {
                     case ErrorAnomaly _ -> IncidentKind.ERRORS;
                     case DelayAnomaly delay ->
@@ -81,7 +85,7 @@ public record FaultState(
                 incident);
     }
 
-    private static Phase phaseOf(RatedIncident rated) {
+    static Phase phaseOf(RatedIncident rated) {
         if (rated.hasLastedADay()) {
             return Phase.BASELINE;
         }

@@ -60,7 +60,7 @@ final class IncidentChart {
         String of = route.isEmpty() ? "" : " of " + route;
         return switch (anomaly) {
             case ErrorAnomaly errors -> {
-                TimeSeries all = series.requestsTo(errors.subject().service(), route);
+                TimeSeries all = series.requestsTo(errors.subject());
                 yield new Measure(
                         "Error rate" + of,
                         "share",

@@ -125,6 +125,7 @@ final class IncidentDescriber {
                 Math.max(start, end),
                 detected.isOngoing(),
                 rated.hasLastedADay(),
+                FaultState.phaseOf(rated) == FaultState.Phase.WITHOUT_TRAFFIC,
                 rated.occurrences(),
                 rated.occurrences() == 1 ? start : 1000 * rated.first().start());
     }

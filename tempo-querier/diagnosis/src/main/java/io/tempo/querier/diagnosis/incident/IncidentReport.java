@@ -78,6 +78,8 @@ public record IncidentReport(
      * @param endUnixMs may be after the queried time range; for an ongoing incident, the end of
      *     that range
      * @param becameBaseline whether the fault has lasted for a day. Its end is then no recovery
+     * @param withoutTraffic whether it ended only because its routes have had too few requests
+     *     since to show a recovery
      * @param occurrences how often the fault has occurred in close succession, including this time
      * @param firstStartUnixMs the start of the first of these occurrences
      */
@@ -86,6 +88,7 @@ public record IncidentReport(
             long endUnixMs,
             boolean ongoing,
             boolean becameBaseline,
+            boolean withoutTraffic,
             int occurrences,
             long firstStartUnixMs) {}
 

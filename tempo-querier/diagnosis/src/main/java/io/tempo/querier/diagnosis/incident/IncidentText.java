@@ -163,7 +163,12 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
      * looks the same as a service that is down, so the title says only what was sent and does not
      * claim an outage.
      */
-    String silence(SilenceAnomaly silence, String consumer, boolean isOngoing, boolean isTotal) {
+    String silence(
+            SilenceAnomaly silence,
+            String consumer,
+            boolean isOngoing,
+            boolean isTotal,
+            boolean hasProbes) {
         if (silence.subject().kind() != SeriesKey.Kind.REQUESTS) {
             return ownerOf(silence)
                     + (isOngoing ? " has taken " : " took ")
@@ -174,7 +179,10 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
         String subject = silence.isBlackout() ? "Every service" : ownerOf(silence);
         return subject
                 + (isOngoing ? " has sent " : " sent ")
-                + (isTotal ? "nothing" : "hardly anything")
+                + (silence.subject().isProbe()
+                        ? "fewer health checks"
+                        : (isTotal ? "nothing" : "hardly anything")
+                                + (hasProbes ? " but health checks" : ""))
                 + (isOngoing
                         ? " since "
                                 + TIME.format(Instant.ofEpochSecond(grid.second(silence.from())))

@@ -279,11 +279,17 @@ public final class Incidents {
                 found.stream().filter(one -> one.severity().isAtLeast(described)).toList();
         Map<RatedIncident, Optional<Incident>> incidents =
                 all.describe(wanted, Set.of(Detail.MASKED_MESSAGE));
-        return found.stream()
-                // Leave out those that whole traces do not confirm.
-                .filter(one -> !incidents.containsKey(one) || incidents.get(one).isPresent())
-                .map(one -> FaultState.of(one, incidents.getOrDefault(one, Optional.empty())))
-                .toList();
+        List<FaultState> states = new ArrayList<>();
+        for (RatedIncident one : found) {
+            Optional<Incident> incident = incidents.getOrDefault(one, Optional.empty());
+            // Leave out those that whole traces do not confirm.
+            if (incident.isPresent() || !incidents.containsKey(one)) {
+                String namespace =
+                        wanted.contains(one) ? AffectedNamespace.of(one.first(), session) : "";
+                states.add(FaultState.of(one, namespace, incident));
+            }
+        }
+        return states;
     }
 
     private List<RatedIncident> rated(Predicate<DetectedIncident> wanted)

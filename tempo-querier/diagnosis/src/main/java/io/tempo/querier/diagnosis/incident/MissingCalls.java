@@ -41,7 +41,7 @@ final class MissingCalls {
             return List.of();
         }
         int first = delay.from() - TimeGrid.USUAL;
-        TimeSeries requests = series.requestsTo(subject.service(), subject.route());
+        TimeSeries requests = series.requestsTo(subject);
         double before = requests.between(first, delay.from()).requests();
         double inside = requests.between(delay.from(), delay.to()).requests();
         double least = MOST * delay.slow().requests();

@@ -18,6 +18,7 @@ import java.util.OptionalInt;
  * Decides whether an incident is more than {@link Severity#MINOR}. It must last for a while, affect
  * many requests, and be clearly worse than anything that the same routes did in the day before. The
  * rules are tried at each step of the incident, so its severity does not fall while it goes on.
+ * What happens only to health checks and scrapes is not rated.
  */
 final class SeverityRules {
 
@@ -141,6 +142,7 @@ final class SeverityRules {
         for (Anomaly anomaly :
                 incident.fault().anomalies().stream()
                         .filter(one -> one.kind() == kind && one.isHarmful())
+                        .filter(incident.fault()::affectsUsers)
                         .limit(MAX_ANOMALIES_OF_KIND)
                         .toList()) {
             boolean fails = kind == Anomaly.Kind.FAILURES;
@@ -175,7 +177,7 @@ final class SeverityRules {
             if (lasted >= needed
                     || (silence.hasProducers()
                             && lasted >= BACKLOG_SECONDS
-                            && silence.missingBefore(step) >= BACKLOG_MESSAGES)) {
+                            && silence.storedMissingBefore(step) >= BACKLOG_MESSAGES)) {
                 return OptionalInt.of(step);
             }
         }
@@ -235,9 +237,7 @@ final class SeverityRules {
             SeriesKey subject = anomaly.subject();
             return new Counts(
                     series.grid(),
-                    anomaly instanceof ErrorAnomaly
-                            ? series.requestsTo(subject.service(), subject.route())
-                            : affected,
+                    anomaly instanceof ErrorAnomaly ? series.requestsTo(subject) : affected,
                     affected);
         }
 
@@ -349,6 +349,7 @@ final class SeverityRules {
                                 errors.subject().service(),
                                 key ->
                                         key.kind() == kind
+                                                && key.isProbe() == errors.subject().isProbe()
                                                 && (route.isEmpty() || key.route().equals(route)))
                         .forEach(key -> buckets.put(key, 0));
             }

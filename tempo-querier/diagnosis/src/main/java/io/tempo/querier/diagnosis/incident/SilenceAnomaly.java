@@ -15,6 +15,7 @@ import java.util.function.IntToDoubleFunction;
  * @param usualPerSecond the requests per second in the hour before
  * @param expected the requests that should have arrived
  * @param arrived the requests that did
+ * @param storedShare the share of the usual requests that a sampler keeps
  * @param exposureUntil maps a step to the time or the sent messages from the silence's start up to
  *     that step
  */
@@ -27,6 +28,7 @@ record SilenceAnomaly(
         double usualPerSecond,
         double expected,
         RequestSums arrived,
+        double storedShare,
         IntToDoubleFunction exposureUntil)
         implements Anomaly {
 
@@ -63,5 +65,25 @@ record SilenceAnomaly(
         return harm()
                 * exposureUntil.applyAsDouble(Math.min(step, to()))
                 / exposureUntil.applyAsDouble(to());
+    }
+
+    /** Returns how many of these would have been stored. */
+    double storedMissingBefore(int step) {
+        return storedShare * missingBefore(step);
+    }
+
+    /** Returns the same silence as one that only probes show. */
+    SilenceAnomaly ofProbes() {
+        return new SilenceAnomaly(
+                subject.ofProbes(true),
+                period,
+                buckets,
+                isHarmful,
+                isBlackout,
+                usualPerSecond,
+                expected,
+                arrived,
+                storedShare,
+                exposureUntil);
     }
 }

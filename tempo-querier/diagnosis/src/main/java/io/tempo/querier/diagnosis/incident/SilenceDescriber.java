@@ -25,15 +25,22 @@ final class SilenceDescriber {
         boolean isTotal =
                 series.sum(cause.buckets().keySet()).stored(cause.from() + 1, cause.to() - 1) == 0;
         String service = cause.subject().service();
+        List<SeriesKey> probes =
+                series.keys().stream()
+                        .filter(key -> key.isProbe() && key.kind().isTraffic())
+                        .filter(key -> service.isEmpty() || key.service().equals(service))
+                        .toList();
+        boolean hasProbes = series.sum(probes).stored(cause.from() + 1, cause.to() - 1) > 0;
         SeriesKey busiest =
                 Collections.max(
                         cause.buckets().keySet(),
-                        Comparator.comparingDouble(
-                                key ->
-                                        series.sum(List.of(key))
-                                                .stored(
-                                                        cause.from() - TimeGrid.USUAL,
-                                                        cause.from())));
+                        Comparator.comparing((SeriesKey key) -> !key.isProbe())
+                                .thenComparingDouble(
+                                        key ->
+                                                series.sum(List.of(key))
+                                                        .stored(
+                                                                cause.from() - TimeGrid.USUAL,
+                                                                cause.from())));
         String operation = service.isEmpty() ? "" : busiest.route();
         String query =
                 service.isEmpty()
@@ -48,7 +55,8 @@ final class SilenceDescriber {
                 IncidentKind.FEWER_CALLS,
                 cause,
                 fault.inOneRoute(cause, SilenceAnomaly.class),
-                wording.silence(cause, fault.silentConsumer(), detected.isOngoing(), isTotal),
+                wording.silence(
+                        cause, fault.silentConsumer(), detected.isOngoing(), isTotal, hasProbes),
                 wording.missing(fault.silences(cause), detected.end()),
                 null,
                 new Findings.Spans(operation, query, query, null, List.of()),

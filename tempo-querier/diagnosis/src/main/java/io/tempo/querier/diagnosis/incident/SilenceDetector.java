@@ -64,7 +64,7 @@ final class SilenceDetector {
     private final TimeGrid grid;
     private final CallGraph graph;
     private final int steps;
-    private final List<Anomaly> found = new ArrayList<>();
+    private final List<SilenceAnomaly> found = new ArrayList<>();
 
     /**
      * A stream of requests that may stop: those of one service, of one message consumer, or of all
@@ -98,20 +98,19 @@ final class SilenceDetector {
      * Returns the periods in which traffic stopped, within the first {@code steps} time steps. All
      * spans of these steps must have arrived.
      */
-    static List<Anomaly> in(SeriesSet series, CallGraph graph, int steps) {
+    static List<SilenceAnomaly> in(SeriesSet series, CallGraph graph, int steps) {
         SilenceDetector search = new SilenceDetector(series, graph, steps);
 
         if (series.services().size() > 1) {
-            search.add(
-                    new Traffic(
-                            true,
-                            SeriesKey.of("", "", SeriesKey.Kind.REQUESTS),
-                            series.keys().stream().filter(key -> key.kind().isTraffic()).toList(),
-                            series.allRequests(),
-                            series.grid()::seconds));
+            search.addRequests(
+                    true,
+                    "",
+                    series.keys().stream().filter(key -> key.kind().isTraffic()).toList(),
+                    series.grid()::seconds);
         }
         // While all services are silent, no single service is expected to send anything.
-        List<Anomaly> blackouts = List.copyOf(search.found);
+        List<SilenceAnomaly> blackouts =
+                search.found.stream().filter(one -> !one.subject().isProbe()).toList();
         Exposure time =
                 (from, to) -> {
                     long seconds = search.grid.seconds(from, to);
@@ -126,21 +125,57 @@ final class SilenceDetector {
                     return (double) seconds;
                 };
         for (String service : series.services()) {
-            List<SeriesKey> requests =
-                    series.keysOf(service, key -> key.kind() == SeriesKey.Kind.REQUESTS);
-            search.add(
-                    new Traffic(
-                            false,
-                            SeriesKey.of(service, "", SeriesKey.Kind.REQUESTS),
-                            requests,
-                            series.sum(requests),
-                            time));
+            search.addRequests(
+                    false,
+                    service,
+                    series.keysOf(service, key -> key.kind() == SeriesKey.Kind.REQUESTS),
+                    time);
             for (SeriesKey consumer :
-                    series.keysOf(service, key -> key.kind() == SeriesKey.Kind.MESSAGES)) {
+                    series.keysOf(
+                            service,
+                            key -> key.kind() == SeriesKey.Kind.MESSAGES && !key.isProbe())) {
                 search.addConsumer(consumer, time);
             }
         }
         return search.found;
+    }
+
+    /**
+     * Judges the requests of users, which steady probes would hide. If the probes stop too, they
+     * show the silence sooner, and also where users are too few to show it.
+     */
+    private void addRequests(
+            boolean isOfAllServices, String service, List<SeriesKey> keys, Exposure time) {
+        SeriesKey subject = SeriesKey.of(service, "", SeriesKey.Kind.REQUESTS);
+        List<SeriesKey> ofUsers = keys.stream().filter(key -> !key.isProbe()).toList();
+        TimeSeries users =
+                isOfAllServices && ofUsers.size() == keys.size()
+                        ? series.allRequests()
+                        : series.sum(ofUsers);
+        List<SilenceAnomaly> silences =
+                silencesOf(new Traffic(isOfAllServices, subject, ofUsers, users, time));
+        if (ofUsers.size() < keys.size()) {
+            for (SilenceAnomaly total :
+                    silencesOf(
+                            new Traffic(isOfAllServices, subject, keys, series.sum(keys), time))) {
+                if (!haveStopped(users, total)) {
+                    silences.add(total.ofProbes());
+                    continue;
+                }
+                silences.removeIf(total::coincidesWith);
+                if (silences.stream().noneMatch(total::overlaps)) {
+                    silences.add(total);
+                }
+            }
+        }
+        found.addAll(silences);
+    }
+
+    private boolean haveStopped(TimeSeries requests, Anomaly silence) {
+        int first = firstStepBefore(silence.from(), series.allRequests());
+        return requests.stored(first, silence.from()) >= ChangePointSearch.LEAST_USUAL_REQUESTS
+                && perSecond(requests, silence.from() + 1, silence.to() - 1)
+                        <= 2 * SILENT_SHARE * perSecond(requests, first, silence.from());
     }
 
     private void addConsumer(SeriesKey consumer, Exposure time) {
@@ -160,34 +195,39 @@ final class SilenceDetector {
                                             && key.operation().equals(queue.operation())));
         }
         TimeSeries sent = series.sum(producers);
-        add(
-                new Traffic(
-                        false,
-                        producers.isEmpty() ? consumer : queues.getFirst(),
-                        List.of(consumer),
-                        series.sum(List.of(consumer)),
-                        producers.isEmpty() ? time : (from, to) -> sent.between(from, to).calls()));
+        found.addAll(
+                silencesOf(
+                        new Traffic(
+                                false,
+                                producers.isEmpty() ? consumer : queues.getFirst(),
+                                List.of(consumer),
+                                series.sum(List.of(consumer)),
+                                producers.isEmpty()
+                                        ? time
+                                        : (from, to) -> sent.between(from, to).calls())));
     }
 
-    private void add(Traffic traffic) {
+    private List<SilenceAnomaly> silencesOf(Traffic traffic) {
+        List<SilenceAnomaly> silences = new ArrayList<>();
         for (int step = 1; step < steps; step++) {
             if (traffic.requests.stored(step - 1, step) > 0
                     && perSecond(traffic.requests, step, step + LEAST_STEPS)
                             <= 2
                                     * SILENT_SHARE
                                     * perSecond(traffic.requests, step - LEAST_STEPS, step)) {
-                Optional<Anomaly> silence = from(step, traffic);
-                silence.ifPresent(found::add);
+                Optional<SilenceAnomaly> silence = from(step, traffic);
+                silence.ifPresent(silences::add);
                 step = silence.map(Anomaly::to).orElse(step);
             }
         }
+        return silences;
     }
 
     private double perSecond(TimeSeries requests, int from, int to) {
         return requests.stored(from, to) / (double) grid.seconds(from, to);
     }
 
-    private Optional<Anomaly> from(int from, Traffic traffic) {
+    private Optional<SilenceAnomaly> from(int from, Traffic traffic) {
         TimeSeries requests = traffic.requests;
         Exposure exposure = traffic.exposure;
         int first = firstStepBefore(from, series.allRequests());
@@ -263,6 +303,7 @@ final class SilenceDetector {
                         usual.requests() / (double) activeSeconds,
                         expected,
                         came,
+                        usual.storedShare(),
                         step -> exposure.between(from, step)));
     }
 
@@ -306,7 +347,10 @@ final class SilenceDetector {
      */
     private boolean anyGoesOn(int first, int from, int to) {
         return series.services().stream()
-                .map(service -> series.requestsTo(service, ""))
+                .map(
+                        service ->
+                                series.requestsTo(
+                                        SeriesKey.of(service, "", SeriesKey.Kind.REQUESTS)))
                 .anyMatch(
                         one ->
                                 one.stored(from + 1, to)
@@ -328,6 +372,7 @@ final class SilenceDetector {
                                 .filter(
                                         key ->
                                                 key.kind() == SeriesKey.Kind.CALLS
+                                                        && !key.isProbe()
                                                         && !key.service().equals(silent.name())
                                                         && graph.suspectOf(key).equals(silent))
                                 .toList());

@@ -61,7 +61,7 @@ public final class MapBuilder {
                                 Count count =
                                         Count.of(
                                                 group.weight() * (double) spans.total(),
-                                                group.weight() == 1);
+                                                Math.abs(group.weight()) == 1);
                                 requests.merge(group.service(), count, Count::plus);
                                 failed.merge(
                                         group.service(),
@@ -71,6 +71,8 @@ public final class MapBuilder {
                                         Count::plus);
                             }
                         });
+        // The requests of a sidecar cancel out once its fragments are joined.
+        requests.values().removeIf(count -> count.rounded() == 0);
         for (String service : requests.keySet()) {
             add(
                     Node.serviceId(service),

@@ -486,7 +486,7 @@ public final class FilteredTraces {
         CallCounts calls =
                 countSpans(
                         operations == null && !selection.isEverything(), true, KeyBloomFilter.NONE);
-        // Split traces with Zipkin's shared span ids need all their spans.
+        // Split traces with Zipkin's shared span ids, sidecars or Jaeger's weight need all spans.
         KeyBloomFilter withSharedIds = calls.sharedIdTraces();
         return withSharedIds.isEmpty() ? calls : countSpans(false, true, withSharedIds);
     }

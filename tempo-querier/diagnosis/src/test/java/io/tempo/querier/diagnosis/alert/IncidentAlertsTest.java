@@ -238,6 +238,24 @@ class IncidentAlertsTest {
     }
 
     @Test
+    void anAlertHasTheNamespaceOfItsFailuresUnlessOneIsConfigured() throws Exception {
+        String key = "k8s.namespace.name";
+        traffic(30, _ -> server("cart", 1).with(key, "production"));
+        traffic(
+                30,
+                minute -> server("cart", 1).with(key, "staging").failing(minute < 20 ? "" : "no"));
+
+        try (IncidentAlerts sender = sender("")) {
+            assertThat(single(step(sender, 24)).at("/labels/namespace").asText())
+                    .isEqualTo("staging");
+        }
+        try (IncidentAlerts sender = sender("external_labels: {namespace: tracing}")) {
+            assertThat(single(step(sender, 25)).at("/labels/namespace").asText())
+                    .isEqualTo("tracing");
+        }
+    }
+
+    @Test
     void oneTextMayHoldSeveralAddresses() {
         assertThat(config("{url: 'http://me:a,b@one:9093, http://two:9093'}").url())
                 .extracting(url -> url.value())

@@ -202,6 +202,7 @@ class TenantAlertsTest {
         return new FaultState(
                 "id",
                 "",
+                "",
                 kind,
                 severity,
                 culprit,

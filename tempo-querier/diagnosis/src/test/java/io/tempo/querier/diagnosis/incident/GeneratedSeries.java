@@ -41,11 +41,21 @@ final class GeneratedSeries {
     /** A series of a service's route that involves another service, or an operation of its own. */
     static SeriesKey key(String service, Kind kind, String otherService, String operation) {
         return new SeriesKey(
-                service, "GET /", kind, "", otherService, operation, "", Deployment.UNKNOWN, 1);
+                service,
+                "GET /",
+                kind,
+                "",
+                otherService,
+                operation,
+                "",
+                Deployment.UNKNOWN,
+                1,
+                false);
     }
 
     static SeriesKey error(Kind kind, String id) {
-        return new SeriesKey("web", "GET /", kind, "", "", "GET /", id, Deployment.UNKNOWN, 1);
+        return new SeriesKey(
+                "web", "GET /", kind, "", "", "GET /", id, Deployment.UNKNOWN, 1, false);
     }
 
     /** Adds this many requests to each step of ten seconds. */

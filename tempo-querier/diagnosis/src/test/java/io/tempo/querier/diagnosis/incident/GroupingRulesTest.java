@@ -145,7 +145,8 @@ class GroupingRulesTest {
     }
 
     private static SeriesKey keyOf(String service, Kind kind, String peer, String error) {
-        return new SeriesKey(service, "GET /", kind, peer, "", "", error, Deployment.UNKNOWN, 1);
+        return new SeriesKey(
+                service, "GET /", kind, peer, "", "", error, Deployment.UNKNOWN, 1, false);
     }
 
     /** The failures of cart begin later than those of web, and end with them. */
@@ -178,7 +179,16 @@ class GroupingRulesTest {
 
     private static SeriesKey requests(String version) {
         return new SeriesKey(
-                "web", "GET /", Kind.REQUESTS, "", "", "", "", new Deployment("", version), 1);
+                "web",
+                "GET /",
+                Kind.REQUESTS,
+                "",
+                "",
+                "",
+                "",
+                new Deployment("", version),
+                1,
+                false);
     }
 
     private static SeriesKey failures(String service, String peer, String version) {
@@ -191,7 +201,8 @@ class GroupingRulesTest {
                 "GET /",
                 service,
                 new Deployment("", version),
-                1);
+                1,
+                false);
     }
 
     private static DetectedIncident only(GeneratedSeries series) throws Exception {

@@ -13,6 +13,7 @@ import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.RealTraffic;
 import io.tempo.querier.diagnosis.SpanSource;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.diagnosis.changes.Changes;
@@ -869,6 +870,16 @@ class IncidentProperties {
                     second,
                     isOn.test(Planted.SILENCE) ? 0 : 8 + random.nextInt(8),
                     server("audit", 5));
+            Call order =
+                    server(
+                            "orders",
+                            5,
+                            RealTraffic.checkout("orders"),
+                            RealTraffic.query("orders"));
+            source.add(second, 6, RealTraffic.probe("audit"))
+                    .add(second, 6, RealTraffic.probe("stock"))
+                    .add(second, 2, server("search", 5).sampled())
+                    .add(second, 2, RealTraffic.ingress(RealTraffic.linkerd("nginx", order)));
         }
         return source;
     }

@@ -165,7 +165,8 @@ class LongFaultsTest {
                 key.operation(),
                 key.error(),
                 new Deployment(environment, ""),
-                1);
+                1,
+                false);
     }
 
     private static GeneratedSeries steady() {
@@ -177,6 +178,6 @@ class LongFaultsTest {
     }
 
     private static FaultState.Phase phaseOf(RatedIncident incident) {
-        return FaultState.of(incident, Optional.empty()).phase();
+        return FaultState.of(incident, "", Optional.empty()).phase();
     }
 }

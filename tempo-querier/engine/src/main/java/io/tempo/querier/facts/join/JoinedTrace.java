@@ -1,5 +1,6 @@
 package io.tempo.querier.facts.join;
 
+import io.tempo.core.calls.ProxyRole;
 import io.tempo.core.cause.ErrorAnalysis;
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
@@ -22,6 +23,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /**
@@ -53,7 +55,20 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
          * @param onlyErrors whether the blocks in which the trace has no error were left out
          */
         public static Judgement of(List<FragmentJoin.Fragment> fragments, boolean onlyErrors) {
-            return new ErrorJoin(fragments, onlyErrors).judge();
+            Judgement found = new ErrorJoin(fragments, onlyErrors).judge();
+            double weight = weightOf(fragments);
+            if (weight == 1) {
+                return found;
+            }
+            List<ErrorFact> errors =
+                    found.errors.stream()
+                            .map(
+                                    one ->
+                                            one.adjustedCount() == 1
+                                                    ? one.withAdjustedCount(weight)
+                                                    : one)
+                            .toList();
+            return new Judgement(found.outcome, errors, found.isComplete, found.isSure);
         }
 
         /**
@@ -155,17 +170,15 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
     }
 
     /**
-     * Returns the type of the span that names the request if the root is called only "GET" or the
-     * like, as a proxy's span often is; otherwise null. The span with the route may be in another
-     * block than the root. It is looked for in the block whose topmost span is probably the root's
-     * child: a server span if there is one, and of several the longest.
+     * Returns the type of the span that names the request if the root is a proxy's, or is called
+     * only "GET" or the like; otherwise null. The span with the route may be in another block than
+     * the root. It is looked for in the block whose topmost span is probably the root's child: a
+     * server span if there is one, and of several the longest.
      */
     @Override
     public SpanDimensions name() {
         SpanDimensions own = facts().name(row());
-        if (own != null
-                || fragments.size() < 2
-                || !OperationNamer.isOnlyMethod(top().operation())) {
+        if (own != null || fragments.size() < 2 || namesRequest(top())) {
             return own;
         }
         FragmentJoin.Fragment below =
@@ -175,10 +188,39 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
                                         (FragmentJoin.Fragment fragment) ->
                                                 fragment.top().kind() == SpanKind.SERVER)
                                 .thenComparingInt(JoinedTrace::topDuration));
-        return below.top().kind() == SpanKind.SERVER
-                        && !OperationNamer.isOnlyMethod(below.top().operation())
-                ? below.top()
-                : below.facts().name(below.row());
+        if (top().proxy() == ProxyRole.NONE && below.top().proxy() == ProxyRole.NONE) {
+            return isRoute(below.top()) ? below.top() : below.facts().name(below.row());
+        }
+        // Behind proxies, the application's span may be in any fragment. It is the longest.
+        return fragments.stream()
+                .flatMap(JoinedTrace::routesOf)
+                .max(Map.Entry.comparingByValue())
+                .map(Map.Entry::getKey)
+                .orElse(null);
+    }
+
+    /** The routes at or below the orphans of a fragment, with the orphans' durations. */
+    private static Stream<Map.Entry<SpanDimensions, Integer>> routesOf(FragmentJoin.Fragment one) {
+        return Stream.concat(
+                one.facts().boundarySpans(one.row()).stream()
+                        .filter(span -> span.isOrphan() && isRoute(span.type()))
+                        .map(span -> Map.entry(span.type(), span.duration())),
+                Stream.ofNullable(one.facts().name(one.row()))
+                        .map(name -> Map.entry(name, topDuration(one))));
+    }
+
+    private static boolean namesRequest(SpanDimensions span) {
+        return span.proxy() == ProxyRole.NONE && !OperationNamer.isOnlyMethod(span.operation());
+    }
+
+    private static boolean isRoute(SpanDimensions span) {
+        return span.kind() == SpanKind.SERVER && namesRequest(span);
+    }
+
+    /** The weight that the root of a Jaeger trace gives to all its spans; otherwise 1. */
+    static double weightOf(List<FragmentJoin.Fragment> fragments) {
+        SpanDimensions top = fragments.getFirst().top();
+        return top.isWeightOfTrace() ? top.adjustedCount() : 1;
     }
 
     private static int topDuration(FragmentJoin.Fragment fragment) {

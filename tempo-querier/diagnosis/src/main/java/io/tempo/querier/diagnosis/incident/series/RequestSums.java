@@ -42,4 +42,14 @@ public record RequestSums(double requests, double stored, double calls, double m
     public double meanCalls() {
         return requests == 0 ? 0 : calls / requests;
     }
+
+    /** The share of the requests that are stored; 1 without requests. */
+    public double storedShare() {
+        return requests > 0 && stored > 0 ? stored / requests : 1;
+    }
+
+    /** The time of the stored requests alone. */
+    public double storedMillis() {
+        return millis * storedShare();
+    }
 }

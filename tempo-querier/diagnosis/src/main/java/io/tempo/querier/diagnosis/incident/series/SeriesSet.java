@@ -247,18 +247,21 @@ public final class SeriesSet {
     }
 
     /**
-     * Returns the requests to a route, or to all routes of the service if {@code route} is "". The
-     * result is cached.
+     * Returns the requests to the route of a key, or to all routes of its service if its route is
+     * "". They are those of probes or of users, as the key's are. The result is cached.
      */
-    public TimeSeries requestsTo(String service, String route) {
+    public TimeSeries requestsTo(SeriesKey subject) {
+        String service = subject.service();
+        String route = subject.route();
         return traffic.computeIfAbsent(
-                List.of(service, route),
+                List.of(service, Boolean.toString(subject.isProbe()), route),
                 _ ->
                         keptSum(
                                 keysOf(
                                         service,
                                         key ->
                                                 key.kind().isTraffic()
+                                                        && key.isProbe() == subject.isProbe()
                                                         && (route.isEmpty()
                                                                 || key.route().equals(route)))));
     }

@@ -1,0 +1,123 @@
+package io.tempo.core.index.facts;
+
+import static io.tempo.core.names.NameList.NONE;
+
+import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.Conventions;
+import io.tempo.core.names.Infrastructure;
+import io.tempo.core.names.NameList;
+import io.tempo.core.names.OperationNamer;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Recognizes the server spans of health checks and metrics scrapes, by their user agent or their
+ * route. The column of paths is read only for spans without a route, and that of user agents only
+ * if its dictionary has a probe's, or a route is a probe's. Not thread-safe.
+ */
+final class Probes {
+
+    private static final String PROBE = "probe";
+    private static final String OTHER = "other";
+
+    /** What the name of an operation says. */
+    private enum Name {
+        PROBE,
+        ROUTE,
+        NO_ROUTE,
+        WRITE
+    }
+
+    private final OperationNamer operations;
+    private final NameList names = new NameList();
+    private final int probe = names.idOf(PROBE);
+    private final List<Name> byOperation = new ArrayList<>();
+    private final boolean mayHaveAgents;
+    private final IntUnaryOperator agents;
+    private final IntUnaryOperator paths;
+
+    Probes(TraceTable table, OperationNamer operations) {
+        this.operations = operations;
+        mayHaveAgents =
+                Conventions.USER_AGENT.stream()
+                        .anyMatch(
+                                key ->
+                                        table.distinctTexts(AttributeScope.SPAN, key)
+                                                .map(Probes::hasAgent)
+                                                .orElse(true));
+        agents =
+                names.attribute(
+                        table, AttributeScope.SPAN, Conventions.USER_AGENT, Probes::ofAgent);
+        paths =
+                names.attribute(
+                        table,
+                        AttributeScope.SPAN,
+                        Stream.concat(Conventions.PATH.stream(), Conventions.URL.stream()).toList(),
+                        Probes::ofPath);
+    }
+
+    private static boolean hasAgent(ByteStrings texts) {
+        return IntStream.range(0, texts.size())
+                .mapToObj(texts::text)
+                .anyMatch(Infrastructure::isProbeAgent);
+    }
+
+    /** Only a browser is known to be a user's. */
+    private static String ofAgent(String agent) {
+        return Infrastructure.isProbeAgent(agent)
+                ? PROBE
+                : agent.startsWith("Mozilla/") ? OTHER : "";
+    }
+
+    private static String ofPath(String target) {
+        return Infrastructure.isProbePath(target) ? PROBE : OTHER;
+    }
+
+    /**
+     * Whether a server span is that of a probe.
+     *
+     * @param isProxy whether it is a proxy's, whose route stands for many
+     * @param lacksCaller whether its parent is missing. That may be in a user's trace, so only the
+     *     user agent counts
+     */
+    boolean isProbe(int span, boolean isProxy, boolean lacksCaller) {
+        Name name = nameOf(span);
+        if (name == Name.WRITE) {
+            return false;
+        }
+        if (mayHaveAgents && agents.applyAsInt(span) == probe) {
+            return true;
+        }
+        return !lacksCaller
+                && (name == Name.PROBE
+                        || ((isProxy || name == Name.NO_ROUTE) && paths.applyAsInt(span) == probe))
+                && agents.applyAsInt(span) == NONE;
+    }
+
+    private Name nameOf(int span) {
+        int id = operations.idOf(span);
+        while (byOperation.size() <= id) {
+            byOperation.add(null);
+        }
+        if (byOperation.get(id) == null) {
+            byOperation.set(id, classify(operations.of(span)));
+        }
+        return byOperation.get(id);
+    }
+
+    private static Name classify(String operation) {
+        if (Infrastructure.isWrite(operation)) {
+            return Name.WRITE;
+        }
+        if (Infrastructure.isProbeName(operation)) {
+            return Name.PROBE;
+        }
+        return operation.contains("/") ? Name.ROUTE : Name.NO_ROUTE;
+    }
+}

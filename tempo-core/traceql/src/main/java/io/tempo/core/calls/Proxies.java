@@ -1,0 +1,136 @@
+package io.tempo.core.calls;
+
+import static io.tempo.core.names.NameList.NONE;
+
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.columns.TraceTable.StringColumn;
+import io.tempo.core.columns.TraceTable.StringField;
+import io.tempo.core.model.AttributeScope;
+import io.tempo.core.names.Infrastructure;
+import io.tempo.core.names.NameList;
+import io.tempo.core.traceql.SpanKind;
+
+import java.util.List;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * Finds the {@link ProxyRole} of the spans of a table. It follows from the span alone, so it is the
+ * same in each fragment of a split trace. Not thread-safe.
+ */
+public final class Proxies {
+
+    private static final List<ProxyRole> ROLES = List.of(ProxyRole.values());
+    private static final List<String> SERVICE = List.of(TraceTable.SERVICE_NAME);
+
+    private final TraceTable table;
+
+    /** The id of each role's name is its ordinal, and that of {@code NONE} is the empty name. */
+    private final NameList names = new NameList();
+
+    private final int[] resources;
+    private final IntUnaryOperator byService;
+    private final IntUnaryOperator gatewayNames;
+    private final IntUnaryOperator byNode;
+    private final IntUnaryOperator byUpstream;
+    private final IntUnaryOperator byDirection;
+
+    /** Null until it is needed. */
+    private IntUnaryOperator bySpanName;
+
+    public Proxies(TraceTable table) {
+        this.table = table;
+        ROLES.stream().skip(1).forEach(role -> names.idOf(role.name()));
+        resources = table.spanResource();
+        byService = names.attribute(table, AttributeScope.RESOURCE, SERVICE, Proxies::ofService);
+        gatewayNames =
+                names.attribute(
+                        table,
+                        AttributeScope.RESOURCE,
+                        SERVICE,
+                        name -> roleIf(Infrastructure.isGatewayService(name), ProxyRole.GATEWAY));
+        byNode = names.attribute(table, AttributeScope.SPAN, Infrastructure.NODE, Proxies::ofNode);
+        byUpstream =
+                names.attribute(
+                        table, AttributeScope.SPAN, Infrastructure.UPSTREAM, Proxies::ofDirection);
+        byDirection =
+                names.attribute(
+                        table, AttributeScope.SPAN, Infrastructure.DIRECTION, Proxies::ofDirection);
+    }
+
+    private static String roleIf(boolean condition, ProxyRole role) {
+        return condition ? role.name() : "";
+    }
+
+    private static String ofService(String name) {
+        return Infrastructure.isSidecarService(name)
+                ? ProxyRole.SIDECAR.name()
+                : roleIf(Infrastructure.isProxyService(name), ProxyRole.GATEWAY);
+    }
+
+    private static String ofNode(String node) {
+        return Infrastructure.isSidecarNode(node)
+                ? ProxyRole.SIDECAR.name()
+                : roleIf(Infrastructure.isGatewayNode(node), ProxyRole.GATEWAY);
+    }
+
+    private static String ofDirection(String value) {
+        return Infrastructure.isInbound(value)
+                ? ProxyRole.INBOUND.name()
+                : roleIf(Infrastructure.isOutbound(value), ProxyRole.OUTBOUND);
+    }
+
+    /** Whether the table may have spans of sidecars. Costs nothing per span. */
+    boolean mayHaveSidecars() {
+        for (int resource = 0; resource < table.resourceCount(); resource++) {
+            if (ROLES.get(byService.applyAsInt(resource)).isSidecar()) {
+                return true;
+            }
+        }
+        return Stream.concat(Infrastructure.NODE.stream(), Infrastructure.UPSTREAM.stream())
+                .anyMatch(key -> table.attribute(AttributeScope.SPAN, key) != null);
+    }
+
+    /** The role of a span. */
+    public ProxyRole roleOf(int span) {
+        ProxyRole role = ofProcess(span);
+        return role == ProxyRole.NONE && isLocation(span) ? ProxyRole.GATEWAY : role;
+    }
+
+    /** As {@link #roleOf}, without reading the span's name, which only tells gateways. */
+    ProxyRole ofProcess(int span) {
+        ProxyRole node = ROLES.get(byNode.applyAsInt(span));
+        ProxyRole own =
+                node != ProxyRole.NONE ? node : ROLES.get(byService.applyAsInt(resources[span]));
+        int direction = byUpstream.applyAsInt(span);
+        if (own == ProxyRole.SIDECAR) {
+            direction = direction != NONE ? direction : byDirection.applyAsInt(span);
+            return direction != NONE ? ROLES.get(direction) : own;
+        }
+        if (direction == NONE) {
+            return own;
+        }
+        // The gateways of a mesh have the same clusters as its sidecars.
+        return node == ProxyRole.GATEWAY || gatewayNames.applyAsInt(resources[span]) != NONE
+                ? ProxyRole.GATEWAY
+                : ROLES.get(direction);
+    }
+
+    private boolean isLocation(int span) {
+        if (bySpanName == null) {
+            long[] kinds = table.numbers(NumberField.SPAN_KIND);
+            StringColumn sent = table.strings(StringField.SPAN_NAME);
+            IntUnaryOperator byName =
+                    names.mapping(
+                            sent.strings(),
+                            name -> roleIf(Infrastructure.isProxySpan(name), ProxyRole.GATEWAY));
+            bySpanName =
+                    one ->
+                            kinds[one] == SpanKind.SERVER.code()
+                                    ? byName.applyAsInt(sent.ids()[one])
+                                    : NONE;
+        }
+        return bySpanName.applyAsInt(span) != NONE;
+    }
+}

@@ -1,0 +1,103 @@
+package io.tempo.core.calls;
+
+import com.google.common.base.Suppliers;
+
+import io.tempo.core.columns.CallParents;
+import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.columns.SpanOutcomes;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.columns.TraceTable.StringColumn;
+import io.tempo.core.columns.TraceTable.StringField;
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.names.ServiceNamer;
+import io.tempo.core.traceql.SpanKind;
+
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+
+/** The spans of a table. Columns are read when they are first needed. Not thread-safe. */
+final class TableCallSpans implements CallSpans {
+
+    private static final byte CALL = 1;
+    private static final byte STEP = 2;
+
+    private final TraceTable table;
+    private final long[] kinds;
+    private final ServiceNamer services;
+    private final Proxies proxies;
+    private final Supplier<TargetReader> targets;
+    private IntFunction<SpanOutcome> outcomes;
+    private StringColumn names;
+
+    /** Two entries for each name, for spans without and with an error; 0 until it is needed. */
+    private byte[] steps;
+
+    TableCallSpans(TraceTable table) {
+        this.table = table;
+        kinds = table.numbers(NumberField.SPAN_KIND);
+        services = new ServiceNamer(table);
+        proxies = new Proxies(table);
+        targets = Suppliers.memoize(() -> new TargetReader(table));
+    }
+
+    TargetReader targets() {
+        return targets.get();
+    }
+
+    @Override
+    public int[] parents() {
+        return CallParents.of(table);
+    }
+
+    @Override
+    public boolean is(int span, SpanKind kind) {
+        return kinds[span] == kind.code();
+    }
+
+    @Override
+    public SpanOutcome outcome(int span) {
+        if (outcomes == null) {
+            outcomes = SpanOutcomes.of(table);
+        }
+        return outcomes.apply(span);
+    }
+
+    @Override
+    public boolean mayHaveSidecars() {
+        return proxies.mayHaveSidecars();
+    }
+
+    @Override
+    public ProxyRole role(int span) {
+        return proxies.ofProcess(span);
+    }
+
+    @Override
+    public boolean entersService(int span, int above) {
+        // A logged exception is no call, although the logs of a process may name another service
+        // than its spans do.
+        return services.idOf(span) != services.idOf(above)
+                && !(is(span, SpanKind.INTERNAL) && LoggedExceptions.spansOf(table).test(span));
+    }
+
+    @Override
+    public boolean isStep(int span) {
+        if (names == null) {
+            names = table.strings(StringField.SPAN_NAME);
+            steps = new byte[2 * names.strings().size()];
+        }
+        int name = names.ids()[span];
+        boolean hasError = outcome(span) != SpanOutcome.OK;
+        int at = 2 * name + (hasError ? 1 : 0);
+        if (steps[at] == 0) {
+            steps[at] = Calls.isStep(names.strings().text(name), hasError) ? STEP : CALL;
+        }
+        return steps[at] == STEP;
+    }
+
+    @Override
+    public boolean namesTarget(int span) {
+        return targets().idOf(span, false) != targets().unknown;
+    }
+}

@@ -1,0 +1,172 @@
+package io.tempo.core.names;
+
+import io.tempo.core.model.Conventions;
+
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * How health checks, proxies, sidecars and connection pools show in spans. The semantic conventions
+ * mark none of them, so this is the one table of the products that are recognized. Thread-safe.
+ *
+ * <p>Indexes store what follows from it. A change needs a new marker in {@code NamingRules}.
+ */
+public final class Infrastructure {
+
+    /** The span attributes in which Envoy names the cluster that it passes a request to. */
+    public static final List<String> UPSTREAM =
+            List.of("upstream_cluster", "upstream_cluster.name");
+
+    /** The span attribute in which Istio says whether a proxy is a sidecar or a gateway. */
+    public static final List<String> NODE = List.of("node_id");
+
+    /** The span attribute in which Linkerd has {@code inbound} or {@code outbound}. */
+    public static final List<String> DIRECTION = List.of("direction");
+
+    /** The most common paths of {@link #isProbePath}. */
+    public static final List<String> USUAL_PROBE_PATHS =
+            Stream.of("health healthz healthcheck ready readyz live livez ping metrics".split(" "))
+                    .map(word -> "/" + word)
+                    .toList();
+
+    private static final Pattern PROBE_AGENT =
+            Pattern.compile(
+                    "(?i)^(kube-probe|GoogleHC|Envoy/HC|Prometheus/|vm_?(promscrape|agent)"
+                            + "|GrafanaAgent|Alloy/|otelcol|Blackbox.Exporter|Datadog Agent"
+                            + "|Edge Health Probe|Load Balancer Agent|AlwaysOn|Uptime-Kuma"
+                            + "|GoogleStackdriverMonitoring|grpc.health.probe)"
+                            + "|health.?check|UptimeRobot|Pingdom");
+
+    /** Words that applications also use, as in {@code /patients/7/health}, need a known prefix. */
+    private static final Pattern PROBE_PATH =
+            Pattern.compile(
+                    "(?i)((/[^/]+){0,8}/(_?healthz|readyz|livez|startupz|(actuator|q)/health)"
+                            + "(/[^/]+){0,2}"
+                            + "|(/[^/]+)?/actuator/prometheus|/app-health/[^/]+/[^/]+"
+                            + "|(/(api|v\\d+|internal|manage(ment)?|_|-)){0,3}"
+                            + "/_{0,2}(health(y|[-_]?check)?|readiness|liveness)_{0,2}"
+                            + "(/(live(ness)?|alive|ready|readiness|start(up|ed)|check))?"
+                            + "|(/(internal|manage(ment)?|q|_|-))?/(ready|a?live|ping|up|metrics)"
+                            + "|/stats/prometheus)/?");
+
+    private static final Pattern PROBE_RPC = Pattern.compile("grpc\\.health\\.v1\\.Health[./]");
+
+    private static final Pattern WRITING_METHOD =
+            Pattern.compile("(HTTP )?(POST|PUT|PATCH|DELETE)\\b");
+
+    private static final Pattern SIDECAR_SERVICE =
+            Pattern.compile("(?i)(^|[-_.])(linkerd2?-proxy|istio-proxy|daprd|sidecar)($|[-_.])");
+
+    private static final Pattern GATEWAY_SERVICE = Pattern.compile("(?i)gateway|ingress|egress");
+
+    private static final Pattern PROXY_SERVICE =
+            Pattern.compile(
+                    "(?i)(^|[-_.:])(nginx|openresty|envoy|traefik|haproxy|kong|caddy|apisix|httpd"
+                            + "|tyk|contour|emissary|varnish|yarp|ingress(gateway)?|proxy)"
+                            + "($|[-_.:])");
+
+    /** The names that proxies give to all requests of a listener or a location. */
+    private static final Pattern PROXY_SPAN =
+            Pattern.compile("ingress( .*)?|EntryPoint|/|/\\S*/|([A-Z]+ )?\\S*/(\\*+|\\{\\*\\S*})");
+
+    /** Of Istio, Consul, App Mesh and Kuma. */
+    private static final Pattern INBOUND =
+            Pattern.compile("inbound([|:]|$)|local_app|cds_ingress_");
+
+    private static final Pattern OUTBOUND =
+            Pattern.compile("outbound([|:]|$)|.*\\.consul$|cds_egress_");
+
+    /** Of Node.js, Go's httptrace, .NET and Kong. */
+    private static final Pattern NETWORK_STEP =
+            Pattern.compile(
+                    "(?i)(dns|tcp|tls|ipc|socket)[. ](client )?(lookup|resolve|connect|handshake).*"
+                            + "|http\\.(getconn|dns|connect|tls|headers|send|receive)|kong\\.dns"
+                            + "|HTTP (wait_for_connection|connection_setup).*");
+
+    /** Of pg, ioredis, SQLAlchemy, JDBC, datasource-micrometer, otelsql, pgx, go-redis, Prisma. */
+    private static final Pattern POOL_STEP =
+            Pattern.compile(
+                    "([\\w.:-]*[.:-])?((re)?connect(ion)?|getConnection|dial|pool\\.acquire)"
+                            + "|CONNECT|result-set"
+                            + "|sql\\.(rows|conn\\.(reset_session|prepare|ping))");
+
+    private Infrastructure() {}
+
+    /** Whether a user agent is that of a health check, an uptime monitor or a metrics scraper. */
+    public static boolean isProbeAgent(String userAgent) {
+        return PROBE_AGENT.matcher(userAgent).find();
+    }
+
+    /** Whether a path, a route or a URL is a usual one of health checks or of metrics. */
+    public static boolean isProbePath(String target) {
+        Matcher url = Conventions.URL_PARTS.matcher(target);
+        int query = target.indexOf('?');
+        String path =
+                url.lookingAt() ? url.group(2) : query < 0 ? target : target.substring(0, query);
+        return PROBE_PATH.matcher(path.startsWith("/") ? path : "/" + path).matches();
+    }
+
+    /** Whether the name of a span or operation has such a path, or is gRPC's health check. */
+    public static boolean isProbeName(String name) {
+        String path = name.substring(name.lastIndexOf(' ') + 1);
+        return PROBE_RPC.matcher(name).find()
+                || ((name.startsWith("GET ") || name.contains("/")) && isProbePath(path));
+    }
+
+    /** Whether a name begins with an HTTP method that probes do not use. */
+    public static boolean isWrite(String name) {
+        return WRITING_METHOD.matcher(name).lookingAt();
+    }
+
+    /** Whether a {@code service.name} is that of a sidecar. */
+    public static boolean isSidecarService(String name) {
+        return SIDECAR_SERVICE.matcher(name).find();
+    }
+
+    /** Whether a {@code service.name} is that of a gateway, which is part of no other service. */
+    public static boolean isGatewayService(String name) {
+        return GATEWAY_SERVICE.matcher(name).find();
+    }
+
+    /** Whether a {@code service.name} is that of a reverse proxy or a sidecar. */
+    public static boolean isProxyService(String name) {
+        return PROXY_SERVICE.matcher(name).find() || isSidecarService(name);
+    }
+
+    /** Whether the name of a server span stands for many routes, as {@code /} and {@code /*} do. */
+    public static boolean isProxySpan(String name) {
+        return PROXY_SPAN.matcher(name).matches();
+    }
+
+    /** Whether a {@link #NODE} is a sidecar. */
+    public static boolean isSidecarNode(String node) {
+        return node.startsWith("sidecar~");
+    }
+
+    /** Whether a {@link #NODE} is a gateway. */
+    public static boolean isGatewayNode(String node) {
+        return node.startsWith("router~");
+    }
+
+    /** Whether an {@link #UPSTREAM} or a {@link #DIRECTION} leads to a sidecar's application. */
+    public static boolean isInbound(String value) {
+        return INBOUND.matcher(value).lookingAt();
+    }
+
+    /** Whether an {@link #UPSTREAM} or a {@link #DIRECTION} leads to another service of a mesh. */
+    public static boolean isOutbound(String value) {
+        return OUTBOUND.matcher(value).lookingAt();
+    }
+
+    /** Whether a client span of this name resolves a host, or is another phase of a call. */
+    public static boolean isNetworkStep(String name) {
+        return NETWORK_STEP.matcher(name).matches();
+    }
+
+    /** Whether a client span of this name gets a connection, or otherwise only serves a query. */
+    public static boolean isPoolStep(String name) {
+        return POOL_STEP.matcher(name).matches();
+    }
+}

@@ -1,0 +1,340 @@
+package io.tempo.querier.diagnosis;
+
+import static io.tempo.querier.diagnosis.RealTraffic.checkout;
+import static io.tempo.querier.diagnosis.RealTraffic.ingress;
+import static io.tempo.querier.diagnosis.RealTraffic.istio;
+import static io.tempo.querier.diagnosis.RealTraffic.linkerd;
+import static io.tempo.querier.diagnosis.RealTraffic.linkerdProxy;
+import static io.tempo.querier.diagnosis.RealTraffic.probe;
+import static io.tempo.querier.diagnosis.RealTraffic.query;
+import static io.tempo.querier.diagnosis.SpanSource.Call.client;
+import static io.tempo.querier.diagnosis.SpanSource.Call.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.opentelemetry.proto.trace.v1.ResourceSpans;
+import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.diagnosis.errors.ErrorGroups;
+import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
+import io.tempo.querier.diagnosis.incident.Incidents;
+import io.tempo.querier.diagnosis.incident.Severity;
+import io.tempo.querier.diagnosis.map.ServiceMap;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.IntUnaryOperator;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+/** The conclusions on traffic with health checks, proxies, pools and sampling. */
+class RealTrafficTest {
+
+    private static final DiagnosisFilter ALL = DiagnosisFilter.of("", 1000, 1100);
+    private static final int MINUTES = 30;
+    private static final Call BASKET = server("shop", 5).named("GET /basket");
+
+    private final SpanSource source = new SpanSource().inBlocks(_ -> 0);
+
+    static Stream<Call> probes() {
+        return Stream.of(
+                probe("shop"),
+                probe("shop").named("GET /"),
+                probe("shop", client("shop", 1, server("stock", 1).failing("not ready"))),
+                server("shop", 1).named("GET /actuator/health/readiness"),
+                server("shop", 1).named("GET").with("url.path", "/metrics"),
+                server("shop", 1).named("grpc.health.v1.Health/Check"),
+                ingress(server("shop", 1).named("GET /ready").failing("not ready")));
+    }
+
+    @ParameterizedTest
+    @MethodSource("probes")
+    void failingProbesAreMinorWhileUsersSucceed(Call probe) throws Exception {
+        add(_ -> 20, BASKET);
+        add(minute -> minute >= 20 && minute < 24 ? 20 : 0, probe.failing("not ready"));
+
+        assertThat(incidents()).extracting(Incident::severity).containsExactly(Severity.MINOR);
+    }
+
+    static Stream<Call> lookAlikes() {
+        return Stream.of(
+                server("shop", 1, client("shop", 1, probe("stock").failing("down")))
+                        .named("GET /cart"),
+                server("shop", 1).named("GET /patients/{id}/health"),
+                server("shop", 1).named("POST /metrics"),
+                server("shop", 1).named("GET /live").with("user_agent.original", "Mozilla/5.0"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("lookAlikes")
+    void failingRequestsThatResembleProbesAreCritical(Call request) throws Exception {
+        add(_ -> 20, BASKET);
+        add(minute -> minute >= 20 && minute < 24 ? 20 : 0, request.failing("down"));
+
+        assertThat(incidents()).extracting(Incident::severity).containsExactly(Severity.CRITICAL);
+    }
+
+    @Test
+    void failingProbesAreCriticalIfUsersStop() throws Exception {
+        add(minute -> minute < 20 ? 20 : 0, BASKET);
+        add(minute -> minute < 20 ? 12 : 0, probe("shop"));
+        add(minute -> minute < 20 ? 0 : 12, probe("shop").failing("not ready"));
+
+        assertThat(incidents()).extracting(Incident::severity).containsExactly(Severity.CRITICAL);
+    }
+
+    @Test
+    void failuresOfUsersNameAnOutageThatProbesShare() throws Exception {
+        Call refused = query("shop").failing("connection refused");
+        add(minute -> minute < 20 ? 10 : 0, server("shop", 1, query("shop")).named("GET /basket"));
+        add(
+                minute -> minute < 20 ? 0 : 10,
+                server("shop", 1, refused).named("GET /basket").failing("500"));
+        add(minute -> minute < 20 ? 30 : 0, probe("shop", query("shop").named("PING")));
+        add(minute -> minute < 20 ? 0 : 30, probe("shop", refused.named("PING")).failing("503"));
+
+        assertThat(incidents())
+                .singleElement()
+                .satisfies(
+                        one -> {
+                            assertThat(one.severity()).isEqualTo(Severity.CRITICAL);
+                            assertThat(one.description().figure()).contains("GET /basket");
+                        });
+    }
+
+    @Test
+    void probesDoNotHideASilence() throws Exception {
+        add(minute -> minute < 20 ? 20 : 0, BASKET);
+        add(_ -> 30, probe("shop"));
+
+        assertThat(incidents())
+                .singleElement()
+                .satisfies(
+                        one -> {
+                            assertThat(one.severity()).isEqualTo(Severity.WARNING);
+                            assertThat(one.description().title())
+                                    .startsWith("shop has sent nothing but health checks");
+                        });
+    }
+
+    @Test
+    void probesShowThatAServiceWithFewUsersIsDown() throws Exception {
+        add(minute -> minute < 20 ? 1 : 0, BASKET);
+        add(minute -> minute < 20 ? 12 : 0, probe("shop"));
+
+        assertThat(incidents()).extracting(Incident::severity).containsExactly(Severity.WARNING);
+    }
+
+    @Test
+    void probesThatStopAloneAreMinor() throws Exception {
+        add(_ -> 3, BASKET);
+        add(minute -> minute < 20 ? 60 : 0, probe("shop"));
+
+        assertThat(incidents()).extracting(Incident::severity).containsExactly(Severity.MINOR);
+    }
+
+    @Test
+    void anOutageWithoutLaterRequestsHasNotRecovered() throws Exception {
+        add(minute -> minute < 12 ? 20 : 0, BASKET);
+        add(minute -> minute >= 12 && minute < 15 ? 20 : 0, BASKET.failing("down"));
+
+        assertThat(incidents())
+                .filteredOn(one -> one.cause() != null)
+                .singleElement()
+                .matches(one -> one.time().withoutTraffic());
+    }
+
+    @ParameterizedTest
+    @MethodSource("weightsOfSuccesses")
+    void aSteadyErrorRateIsNoIncidentBehindATailSampler(Call success) throws Exception {
+        Random random = new Random(1);
+        for (int minute = 0; minute < MINUTES; minute++) {
+            for (int request = 0; request < 100; request++) {
+                boolean fails = random.nextInt(5) == 0;
+                if (fails || random.nextInt(10) == 0) {
+                    source.add(
+                            1200 + 60L * minute + random.nextInt(60),
+                            1,
+                            fails ? BASKET.failing("no") : success);
+                }
+            }
+        }
+
+        assertThat(incidents()).isEmpty();
+    }
+
+    static Stream<Call> weightsOfSuccesses() {
+        return Stream.of(BASKET, BASKET.with("SampleRate", "10"));
+    }
+
+    @Test
+    void twoStoredFailuresAreNoIncidentWhateverTheirWeight() throws Exception {
+        add(
+                minute -> minute == 0 ? 2 : 0,
+                server("job", 1000).failing("no").with("SampleRate", "1000"));
+
+        assertThat(incidents()).isEmpty();
+    }
+
+    static Stream<Arguments> maps() {
+        Call orders = server("orders", 1, linkerd("orders", server("stock", 1).failing("no")));
+        Call lookUp = client("web", 1).named("dns.lookup").with("peer.hostname", "db");
+        return Stream.of(
+                map(linkerd("web", orders), "orders > stock: 4 of 4", "web > orders: 0 of 4"),
+                map(
+                        client("web", 1, istio("web", "orders", server("orders", 1))),
+                        "web > orders: 0 of 4"),
+                // Only its sidecar has spans of orders.
+                map(
+                        client(
+                                "web",
+                                1,
+                                istio(
+                                        "web",
+                                        "orders",
+                                        istio("orders", "stock", server("stock", 1)))),
+                        "orders.shop > stock: 0 of 4",
+                        "web > orders.shop: 0 of 4"),
+                map(
+                        client("web", 1, linkerdProxy("outbound")).with("server.address", "bank"),
+                        "web > external:bank: 0 of 4"),
+                map(
+                        client("web", 1, server("linkerd-proxy", 1).failing("no endpoints")),
+                        "web > linkerd-proxy: 4 of 4"),
+                map(
+                        client("web", 1, ingress(server("orders", 1))),
+                        "nginx > orders: 0 of 4",
+                        "web > nginx: 0 of 4"),
+                Arguments.of(
+                        server("web", 1, checkout("web"), lookUp, query("web").failing("no")),
+                        List.of("web > database:postgresql: 4 of 4")),
+                map(
+                        client("web", 1, lookUp.failing("ENOTFOUND"))
+                                .with("server.address", "bank")
+                                .failing("no"),
+                        "web > external:bank: 4 of 4"),
+                map(checkout("web").failing("timeout"), "web > database:postgresql: 4 of 4"),
+                map(
+                        client("web", 1)
+                                .with("server.address", "api")
+                                .with("http.status_code", "0"),
+                        "web > external:api: 4 of 4"),
+                map(query("web").with("SampleRate", "2.5"), "web > database:postgresql: 0 of 10"),
+                map(
+                        query("web").with("SampleRate", "10").sampled(),
+                        "web > database:postgresql: 0 of 32"),
+                Arguments.of(
+                        jaeger(
+                                server(
+                                        "web",
+                                        1,
+                                        client("web", 1, server("orders", 1, query("orders"))))),
+                        List.of("orders > database:postgresql: 0 of 40", "web > orders: 0 of 40")));
+    }
+
+    private static Arguments map(Call call, String... edges) {
+        return Arguments.of(server("web", 1, call), List.of(edges));
+    }
+
+    private static Call jaeger(Call root) {
+        return root.with("sampler.type", "probabilistic").with("sampler.param", "0.1");
+    }
+
+    @ParameterizedTest(name = "{1}")
+    @MethodSource("maps")
+    void eachCallCountsOnceHoweverItsTraceIsSplit(Call root, List<String> edges) throws Exception {
+        for (ToLongFunction<ResourceSpans> blocks : splits()) {
+            ServiceMap map = new SpanSource().add(1000, 4, root).inBlocks(blocks).map(ALL);
+
+            assertThat(map.edges())
+                    .extracting(
+                            one ->
+                                    "%s > %s: %d of %d"
+                                            .formatted(
+                                                    one.from(), one.to(), one.failed(), one.calls())
+                                            .replace("service:", ""))
+                    .containsExactlyInAnyOrderElementsOf(edges);
+            assertThat(map.nodes()).allMatch(node -> edges.toString().contains(node.name()));
+        }
+    }
+
+    static Stream<Arguments> proxies() {
+        Call failed = BASKET.failing("no");
+        Call auth = client("nginx", 1, server("auth", 1).named("GET /verify"));
+        return Stream.of(
+                Arguments.of(ingress(failed), "shop in GET /basket"),
+                Arguments.of(
+                        ingress(auth, client("nginx", 1, failed).failing("500")),
+                        "shop in GET /basket"),
+                Arguments.of(server("edge", 1, failed).named("GET /api/*"), "shop in GET /basket"),
+                Arguments.of(
+                        ingress(linkerdProxy("outbound", linkerdProxy("inbound", failed))),
+                        "nginx in GET /basket"),
+                Arguments.of(ingress(), "nginx in /"),
+                Arguments.of(server("web", 1, failed).named("GET /"), "shop in GET /"));
+    }
+
+    @ParameterizedTest(name = "{1}")
+    @MethodSource("proxies")
+    void aRequestIsNamedByItsApplication(Call root, String expected) throws Exception {
+        for (ToLongFunction<ResourceSpans> blocks : splits().subList(0, 2)) {
+            assertThat(errors(root.failing("502"), blocks))
+                    .flatMap(
+                            group ->
+                                    group.roots().stream()
+                                            .map(one -> group.service() + " in " + one.operation())
+                                            .toList())
+                    .contains(expected);
+        }
+    }
+
+    @Test
+    void theErrorsOfAJaegerTraceHaveTheWeightOfItsRoot() throws Exception {
+        Call root = jaeger(server("web", 1, BASKET.failing("no")).failing("500"));
+        for (ToLongFunction<ResourceSpans> blocks : splits()) {
+            assertThat(errors(root, blocks))
+                    .extracting(ErrorReport.Group::requests)
+                    .containsExactly(40L);
+        }
+    }
+
+    private static List<ErrorReport.Group> errors(Call root, ToLongFunction<ResourceSpans> blocks)
+            throws Exception {
+        return new SpanSource()
+                .add(1000, 4, root)
+                .inBlocks(blocks)
+                .ask(traces -> ErrorGroups.report(traces, ALL, 10))
+                .groups();
+    }
+
+    private static List<ToLongFunction<ResourceSpans>> splits() {
+        Random random = new Random(1);
+        return List.of(
+                _ -> 0,
+                one -> one.getResource().getAttributes(0).getValue().getStringValue().hashCode(),
+                _ -> random.nextInt(3));
+    }
+
+    private void add(IntUnaryOperator perMinute, Call root) {
+        for (int minute = 0; minute < MINUTES; minute++) {
+            source.add(1200 + 60L * minute, perMinute.applyAsInt(minute), root);
+        }
+    }
+
+    private List<Incident> incidents() throws Exception {
+        long end = 1200 + 60 * MINUTES;
+        return source.ask(
+                        Instant.ofEpochSecond(end),
+                        traces ->
+                                Incidents.find(
+                                        traces, DiagnosisFilter.of("", 1200, end - 1), Set.of()))
+                .incidents();
+    }
+}
