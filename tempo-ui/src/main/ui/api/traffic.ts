@@ -1,5 +1,5 @@
-// Metrics of the traffic as it was before sampling. Rollups answer few weighted queries, so these are used only if
-// some traces of the page's time range have a sampling threshold.
+// Metrics of the traffic as it was before sampling. The hint is used only if some traces of the page's time range
+// have a weight.
 
 import { reportNote } from '../state/partial';
 import { rangeOf } from '../state/range';
@@ -45,7 +45,7 @@ async function weighted<T>(query: string, ask: (query: string) => Promise<T>, si
   }
   const answer = await ask(stored.withHint(query, HINT));
   reportNote(
-    'These traces were sampled. Charts and tables estimate all requests by the threshold in the trace state; lists count only stored traces.',
+    'These traces were sampled. Charts and tables estimate all requests by the weights of their spans; lists count only stored traces.',
   );
   return answer;
 }

@@ -24,6 +24,7 @@ import io.tempo.querier.diagnosis.map.ServiceMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import java.time.Instant;
@@ -152,12 +153,16 @@ class RealTrafficTest {
     }
 
     @ParameterizedTest
-    @MethodSource("weightsOfSuccesses")
-    void aSteadyErrorRateIsNoIncidentBehindATailSampler(Call success) throws Exception {
+    @CsvSource({"20, 1", "5, 10"})
+    void aSteadyErrorRateIsNoIncidentBehindATailSampler(int requestsPerError, String weight)
+            throws Exception {
+        // Without weights, most stored requests must succeed. With them, errors may outnumber
+        // these.
+        Call success = BASKET.with("SampleRate", weight);
         Random random = new Random(1);
         for (int minute = 0; minute < MINUTES; minute++) {
             for (int request = 0; request < 100; request++) {
-                boolean fails = random.nextInt(5) == 0;
+                boolean fails = random.nextInt(requestsPerError) == 0;
                 if (fails || random.nextInt(10) == 0) {
                     source.add(
                             1200 + 60L * minute + random.nextInt(60),
@@ -168,10 +173,6 @@ class RealTrafficTest {
         }
 
         assertThat(incidents()).isEmpty();
-    }
-
-    static Stream<Call> weightsOfSuccesses() {
-        return Stream.of(BASKET, BASKET.with("SampleRate", "10"));
     }
 
     @Test

@@ -353,7 +353,7 @@ final class ChangePointSearch {
         if (!isBad(usual, from, to)) {
             return 0;
         }
-        return evidence(Share.of(usual.limits(), from, to), shareOf(usual), usual.all());
+        return evidence(Share.of(usual.limits(), from, to), shareOf(usual), usual);
     }
 
     /**
@@ -362,10 +362,10 @@ final class ChangePointSearch {
      *
      * @param usual tells how the others are sampled if none of them is stored
      */
-    private static double evidence(Share observed, double expected, RequestSums usual) {
+    private static double evidence(Share observed, double expected, Baseline usual) {
         RequestSums bad = observed.bad();
         RequestSums good = observed.all().minus(bad);
-        double ofGood = (good.stored() > 0 ? good : usual).storedShare();
+        double ofGood = (good.stored() > 0 ? good : usual.all().minus(usual.bad())).storedShare();
         double ofBad = bad.stored() > 0 ? bad.storedShare() : ofGood;
         return divergence(
                 bad.stored(),
@@ -415,12 +415,15 @@ final class ChangePointSearch {
         RequestSums bad = limits.bad(run.from, run.to);
         double all = limits.all(run.from, run.to).requests();
         if (!isKnown(usual)) {
-            return true;
+            // If a sampler keeps few good requests, two more of them must not tip the balance.
+            RequestSums good = limits.all(0, steps).minus(limits.bad(0, steps));
+            double doubt = 2 * (1 / good.storedShare() - 1 / bad.storedShare());
+            return doubt < 1 || bad.requests() >= MOST * (all + doubt);
         }
         double both = (bad.requests() + usual.bad().requests()) / (all + usual.all().requests());
         double ratio =
-                evidence(Share.of(limits, run.from, run.to), both, usual.all())
-                        + evidence(new Share(usual.all(), usual.bad()), both, usual.all());
+                evidence(Share.of(limits, run.from, run.to), both, usual)
+                        + evidence(new Share(usual.all(), usual.bad()), both, usual);
         if (ratio < SIGNIFICANT) {
             return false;
         }
