@@ -64,7 +64,7 @@ public final class Infrastructure {
     private static final Pattern PROXY_SERVICE =
             Pattern.compile(
                     "(?i)(^|[-_.:])(nginx|openresty|envoy|traefik|haproxy|kong|caddy|apisix|httpd"
-                            + "|tyk|contour|emissary|varnish|yarp|ingress(gateway)?|proxy)"
+                            + "|tyk|contour|emissary|varnish|yarp|ingress(gateway)?)"
                             + "($|[-_.:])");
 
     /** The names that proxies give to all requests of a listener or a location. */
