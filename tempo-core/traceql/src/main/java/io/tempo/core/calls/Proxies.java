@@ -39,6 +39,8 @@ public final class Proxies {
     /** Null until it is needed. */
     private IntUnaryOperator bySpanName;
 
+    private IntUnaryOperator routes;
+
     public Proxies(TraceTable table) {
         this.table = table;
         ROLES.stream().skip(1).forEach(role -> names.idOf(role.name()));
@@ -92,9 +94,12 @@ public final class Proxies {
                 .anyMatch(key -> table.attribute(AttributeScope.SPAN, key) != null);
     }
 
-    /** The role of a span. */
+    /** The role of a span. A gateway that names a request by its route counts as an application. */
     public ProxyRole roleOf(int span) {
         ProxyRole role = ofProcess(span);
+        if (role == ProxyRole.GATEWAY && hasRoute(span)) {
+            return ProxyRole.NONE;
+        }
         return role == ProxyRole.NONE && isLocation(span) ? ProxyRole.GATEWAY : role;
     }
 
@@ -115,6 +120,17 @@ public final class Proxies {
         return node == ProxyRole.GATEWAY || gatewayNames.applyAsInt(resources[span]) != NONE
                 ? ProxyRole.GATEWAY
                 : ROLES.get(direction);
+    }
+
+    private boolean hasRoute(int span) {
+        StringColumn sent = table.strings(StringField.SPAN_NAME);
+        if (routes == null) {
+            routes =
+                    names.mapping(
+                            sent.strings(),
+                            name -> roleIf(Infrastructure.isRouteSpan(name), ProxyRole.GATEWAY));
+        }
+        return routes.applyAsInt(sent.ids()[span]) != NONE;
     }
 
     private boolean isLocation(int span) {

@@ -71,6 +71,8 @@ public final class Infrastructure {
     private static final Pattern PROXY_SPAN =
             Pattern.compile("ingress( .*)?|EntryPoint|/|/\\S*/|([A-Z]+ )?\\S*/(\\*+|\\{\\*\\S*})");
 
+    private static final Pattern ROUTE_SPAN = Pattern.compile("[A-Z]+ /\\S*[^/\\s]");
+
     /** Of Istio, Consul, App Mesh and Kuma. */
     private static final Pattern INBOUND =
             Pattern.compile("inbound([|:]|$)|local_app|cds_ingress_");
@@ -138,6 +140,11 @@ public final class Infrastructure {
     /** Whether the name of a server span stands for many routes, as {@code /} and {@code /*} do. */
     public static boolean isProxySpan(String name) {
         return PROXY_SPAN.matcher(name).matches();
+    }
+
+    /** Whether the name of a span is a method with a path other than a location's. */
+    public static boolean isRouteSpan(String name) {
+        return ROUTE_SPAN.matcher(name).matches() && !isProxySpan(name);
     }
 
     /** Whether a {@link #NODE} is a sidecar. */

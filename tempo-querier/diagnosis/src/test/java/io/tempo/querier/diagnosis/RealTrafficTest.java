@@ -279,6 +279,7 @@ class RealTrafficTest {
                         ingress(linkerdProxy("outbound", linkerdProxy("inbound", failed))),
                         "nginx in GET /basket"),
                 Arguments.of(ingress(), "nginx in /"),
+                Arguments.of(ingress(failed).named("POST /orders"), "shop in POST /orders"),
                 Arguments.of(server("web", 1, failed).named("GET /"), "shop in GET /"));
     }
 
