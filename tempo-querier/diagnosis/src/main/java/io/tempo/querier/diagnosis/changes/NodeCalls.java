@@ -15,15 +15,32 @@ import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
-/** All calls that one trace makes to one node of a {@link CallTree}, added up. */
-record NodeCalls(WeightedTrace request, TraceCall calls) {
+/**
+ * All calls that one trace makes to one node of a {@link CallTree}, added up. It copies the numbers
+ * that each test reads of every node, which would otherwise cost a cache miss each time.
+ *
+ * @param isOrigin whether an error began in one of the calls
+ */
+record NodeCalls(
+        WeightedTrace request,
+        TraceCall calls,
+        double weight,
+        double selfMillisPerCall,
+        double queuedMillisPerCall,
+        boolean isOrigin) {
+
+    NodeCalls(WeightedTrace request, TraceCall calls) {
+        this(
+                request,
+                calls,
+                request.weight(),
+                ReportNumbers.millis(calls.getSelfNanos()) / calls.getCount(),
+                ReportNumbers.millis(calls.getQueuedNanos()) / calls.getCount(),
+                calls.getOrigin());
+    }
 
     TraceId trace() {
         return request.id();
-    }
-
-    double weight() {
-        return request.weight();
     }
 
     /**
@@ -59,11 +76,6 @@ record NodeCalls(WeightedTrace request, TraceCall calls) {
                 .findFirst();
     }
 
-    /** Returns whether an error began in one of the calls. */
-    boolean isOrigin() {
-        return calls.getOrigin();
-    }
-
     /**
      * Returns whether an error that began in these calls is why the request failed, was refused or
      * was cancelled.
@@ -86,14 +98,6 @@ record NodeCalls(WeightedTrace request, TraceCall calls) {
 
     double selfMillis() {
         return ReportNumbers.millis(calls.getSelfNanos());
-    }
-
-    double selfMillisPerCall() {
-        return selfMillis() / count();
-    }
-
-    double queuedMillisPerCall() {
-        return ReportNumbers.millis(calls.getQueuedNanos()) / count();
     }
 
     double totalMillis() {

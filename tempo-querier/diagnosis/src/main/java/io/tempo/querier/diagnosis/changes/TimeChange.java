@@ -3,6 +3,7 @@ package io.tempo.querier.diagnosis.changes;
 import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
 
+import com.google.common.collect.Iterables;
 import com.google.common.primitives.Doubles;
 
 import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
@@ -104,7 +105,10 @@ final class TimeChange {
     private static Optional<Difference> find(
             OperationNodes operation, Measure measure, boolean needsProof) {
         Predicate<CallNode> hasTime =
-                node -> node.sum(CURRENT, measure::of) + node.sum(BASELINE, measure::of) > 0;
+                node ->
+                        Iterables.any(
+                                Iterables.concat(node.visits(CURRENT), node.visits(BASELINE)),
+                                calls -> measure.of(calls) > 0);
         OperationNodes nodes =
                 operation
                         .where(node -> node.isOnBothSides(1))

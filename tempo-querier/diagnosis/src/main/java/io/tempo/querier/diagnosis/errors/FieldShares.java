@@ -45,7 +45,7 @@ public final class FieldShares {
 
     private static final Tally NONE = new Tally();
 
-    private final Map<Place, Map<AnyValue, Tally>> values = new LinkedHashMap<>();
+    private final Map<Place, Map<Value, Tally>> values = new LinkedHashMap<>();
     private final Map<Place, Tally> traces = new HashMap<>();
 
     /**
@@ -75,6 +75,12 @@ public final class FieldShares {
     }
 
     private record Place(String service, String key) {}
+
+    /**
+     * An attribute's value as text. A protobuf message is several times as slow to hash and
+     * compare.
+     */
+    private record Value(String text, AnyValue.ValueCase type) {}
 
     private FieldShares(List<WeightedTrace> sample) {
         for (int trace = 0; trace < sample.size(); trace++) {
@@ -126,8 +132,11 @@ public final class FieldShares {
             for (SpanMatch span : set.spans()) {
                 String service = KeyValues.text(span.attributes(), TraceTable.SERVICE_NAME);
                 for (KeyValue attribute : span.attributes()) {
-                    AnyValue value = attribute.getValue();
-                    if (!nameOf(value).isEmpty()) {
+                    Value value =
+                            new Value(
+                                    nameOf(attribute.getValue()),
+                                    attribute.getValue().getValueCase());
+                    if (!value.text.isEmpty()) {
                         Place place = new Place(service, attribute.getKey());
                         values.computeIfAbsent(place, _ -> new LinkedHashMap<>())
                                 .computeIfAbsent(value, _ -> new Tally())
@@ -141,15 +150,15 @@ public final class FieldShares {
     }
 
     private ErrorImpact.Field compare(ExamplePaths.Field field, Place place, FieldShares others) {
-        Map<AnyValue, Tally> counts = values.get(place);
-        List<AnyValue> distinctive =
+        Map<Value, Tally> counts = values.get(place);
+        List<Value> distinctive =
                 counts.keySet().stream()
                         .filter(value -> isDistinctive(place, value, others))
                         .toList();
         List<ErrorImpact.Value> shown =
                 counts.keySet().stream()
                         .sorted(
-                                Comparator.<AnyValue, Boolean>comparing(distinctive::contains)
+                                Comparator.<Value, Boolean>comparing(distinctive::contains)
                                         .thenComparingDouble(value -> counts.get(value).requests)
                                         .reversed())
                         .limit(MAX_VALUES)
@@ -164,7 +173,7 @@ public final class FieldShares {
                 shown);
     }
 
-    private boolean isDistinctive(Place place, AnyValue value, FieldShares others) {
+    private boolean isDistinctive(Place place, Value value, FieldShares others) {
         return count(place, value).traces >= MIN_REQUESTS
                 && others.traces.containsKey(place)
                 && share(place, value) - others.share(place, value) >= MIN_EXCESS
@@ -177,11 +186,13 @@ public final class FieldShares {
                         .confirms(1, values.get(place).size());
     }
 
-    private ErrorImpact.Value describe(Place place, AnyValue value, FieldShares others) {
-        String text = nameOf(value);
+    private ErrorImpact.Value describe(Place place, Value value, FieldShares others) {
+        String text = value.text;
         return new ErrorImpact.Value(
                 Ascii.truncate(text, MAX_VALUE_LENGTH, "…"),
-                value.hasStringValue() ? MessageNormalizer.literal(text) : text,
+                value.type == AnyValue.ValueCase.STRING_VALUE
+                        ? MessageNormalizer.literal(text)
+                        : text,
                 Math.round(count(place, value).requests),
                 ReportNumbers.rounded(share(place, value)),
                 others.traces.containsKey(place)
@@ -189,12 +200,12 @@ public final class FieldShares {
                         : null);
     }
 
-    private Tally count(Place place, AnyValue value) {
+    private Tally count(Place place, Value value) {
         return values.getOrDefault(place, Map.of()).getOrDefault(value, NONE);
     }
 
     /** Returns the share of a value among the traces that have the attribute. */
-    private double share(Place place, AnyValue value) {
+    private double share(Place place, Value value) {
         return count(place, value).requests / traces.get(place).requests;
     }
 

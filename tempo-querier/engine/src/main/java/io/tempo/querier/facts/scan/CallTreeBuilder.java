@@ -1,5 +1,7 @@
 package io.tempo.querier.facts.scan;
 
+import com.google.common.collect.Iterables;
+
 import io.tempo.core.cause.ErrorAnalysis;
 import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.index.facts.Durations;
@@ -144,6 +146,9 @@ public final class CallTreeBuilder {
      * parent, the span becomes a child of the root, or a root if the trace has none.
      */
     private void linkOrphans() {
+        if (Iterables.all(nodes, node -> node.missingParent == 0)) {
+            return;
+        }
         Node root = nodes.stream().filter(node -> node.type.isRoot()).findFirst().orElse(null);
         Map<Integer, Node> byId = new HashMap<>();
         Map<Integer, Node> clients = new HashMap<>();
