@@ -15,6 +15,7 @@ import java.io.IOException;
             SettledIncident.class,
             Chart.class,
             Duet.class,
+            Footprint.class,
             IngestCost.class,
             Investigation.class,
             Spike.class,

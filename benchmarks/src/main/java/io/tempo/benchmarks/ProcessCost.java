@@ -60,8 +60,17 @@ final class ProcessCost {
         return megabytes(process, "VmRSS:");
     }
 
+    /** The proportional set size of all: a page that several processes share counts in part. */
+    static long proportionalMegabytes(Process process) {
+        return tree(process).mapToLong(handle -> megabytes(handle, "smaps_rollup", "Pss:")).sum();
+    }
+
     private static long megabytes(ProcessHandle process, String field) {
-        return read(process, "status")
+        return megabytes(process, "status", field);
+    }
+
+    private static long megabytes(ProcessHandle process, String file, String field) {
+        return read(process, file)
                 .lines()
                 .filter(line -> line.startsWith(field))
                 .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) / 1024)

@@ -105,6 +105,11 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
                 freePorts());
     }
 
+    /** Likewise, without the metrics-generator. */
+    static ServerSetup withoutGenerator(List<String> program, Path folder) throws IOException {
+        return create(program, folder, "", LOCAL_STORAGE, false, SWEEP, freePorts());
+    }
+
     /**
      * Likewise, with a bucket as storage and without the metrics-generator.
      *

@@ -26,6 +26,7 @@ record JvmOptions(List<String> given, List<String> inherited) {
             List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
 
     private static final String HEAP = "-Xm[sx].*|-XX:(Max|Initial)(HeapSize|RAM).*";
+    private static final String FIRST_HEAP = "-Xm[sn].*|-XX:(Initial(HeapSize|RAM)|MinHeapSize).*";
     private static final String COLLECTOR = "-XX:\\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC";
     private static final String REGION_COLLECTOR = "-XX:\\+Use(G1|Z|Shenandoah|Epsilon)GC";
     private static final String GENERATIONS = "-Xmn.*|-XX:.*(New|Survivor|Tenur|AdaptiveSize).*";
@@ -64,6 +65,10 @@ record JvmOptions(List<String> given, List<String> inherited) {
                     "-XX:InlineSmallCode=1000",
                     "-XX:FreqInlineSize=100");
 
+    /** Returns what the JIT compilers have freed. Only glibc can, and others need no warning. */
+    private static final List<String> NATIVE_TRIMMING =
+            List.of("-XX:TrimNativeHeapInterval=10000", "-Xlog:trimnative=off");
+
     private static final Runtime.Version FIRST_WITH_SAFE_BASE64 = Runtime.Version.parse("25.0.5.1");
 
     /** Only a first value, which G1 adapts. Java 27 deprecates the option (JDK-8227106). */
@@ -98,8 +103,14 @@ record JvmOptions(List<String> given, List<String> inherited) {
      */
     private static final int HEAP_PER_YOUNG = 11;
 
-    /** Up to this size the parallel collector is used, which needs less memory beside the heap. */
+    /**
+     * Up to this size a server uses the serial collector. It needs less memory beside the heap than
+     * G1, and unlike the parallel collector it returns memory after a full collection.
+     */
     private static final long SMALL_HEAP_MEGABYTES = 1024;
+
+    /** The young generation of such a server while it has little to do. */
+    private static final long LEAST_YOUNG_MEGABYTES = 16;
 
     /** Enough for 100,000 spans a second; keeps the process below 1 GB of resident memory. */
     private static final long LEAST_HEAP_MEGABYTES = 640;
@@ -198,16 +209,24 @@ record JvmOptions(List<String> given, List<String> inherited) {
             if (!has("-Xmn.*|-XX:.*New(Size|Ratio).*")) {
                 options.add("-XX:MaxNewSize=" + heap / HEAP_PER_YOUNG + "m");
             }
-            if (!has("-Xm[sn].*|-XX:(Initial(HeapSize|RAM)|MinHeapSize).*")) {
+            if (!has(FIRST_HEAP)) {
                 options.add("-Xms32m");
             }
         } else {
-        if ((isServer(arguments) || !has(HEAP)) && !brief && !has(REGION_COLLECTOR) && !has(GENERATIONS)) {
-            options.addAll(generations(heap));
+            boolean shrinks = isServer(arguments) && !has(COLLECTOR);
+            if ((isServer(arguments) || !has(HEAP)) && !brief && !has(REGION_COLLECTOR) && !has(GENERATIONS)) {
+                options.addAll(shrinks && !has(FIRST_HEAP) ? growingGenerations(heap) : generations(heap));
+            }
+            if (!has(COLLECTOR)) {
+                options.add(brief || shrinks ? "-XX:+UseSerialGC" : "-XX:+UseParallelGC");
+            }
         }
-        if (!has(COLLECTOR)) {
-            options.add(brief ? "-XX:+UseSerialGC" : "-XX:+UseParallelGC");
+        // For commands too, which share the server's start-up cache.
+        if (!has("-XX:.Use(CompactObjectHeaders|CompressedClassPointers)") && !nameACache()) {
+            options.add("-XX:+UseCompactObjectHeaders");
         }
+        if (isServer(arguments) && isLinux() && !has("-XX:TrimNativeHeapInterval=.*")) {
+            options.addAll(NATIVE_TRIMMING);
         }
         if (!has(COMPILER)) {
             options.addAll(brief ? List.of("-XX:TieredStopAtLevel=1") : LATE_COMPILER);
@@ -295,6 +314,22 @@ record JvmOptions(List<String> given, List<String> inherited) {
                 "-XX:-UseAdaptiveSizePolicy",
                 "-XX:SurvivorRatio=6",
                 "-XX:MaxTenuringThreshold=1");
+    }
+
+    /** As {@link #generations} under load. Each full collection sizes them by the live data. */
+    private static List<String> growingGenerations(long heapMegabytes) {
+        long young = Math.max(1, heapMegabytes / 8);
+        return List.of(
+                "-Xms" + Math.min(heapMegabytes, 3 * LEAST_YOUNG_MEGABYTES) + "m",
+                "-XX:NewSize=" + Math.min(young, LEAST_YOUNG_MEGABYTES) + "m",
+                "-XX:MaxNewSize=" + young + "m",
+                "-XX:SurvivorRatio=6",
+                "-XX:MaxTenuringThreshold=1",
+                "-XX:-ShrinkHeapInSteps");
+    }
+
+    static boolean isLinux() {
+        return System.getProperty("os.name").equals("Linux");
     }
 
     private boolean has(String kind) {

@@ -5,7 +5,9 @@ import java.lang.reflect.InvocationTargetException;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -13,7 +15,8 @@ import java.util.concurrent.TimeUnit;
  * The entry of {@code java -jar}. A jar cannot set JVM options, so this starts a second JVM with
  * {@link JvmOptions} and the {@link StartupCache}, on a newer Java if this one is too old.
  *
- * <p>The child shares the standard streams. A signal that stops the launcher stops the child first,
+ * <p>On Linux, a server's JVM replaces this process, which saves 35 MiB. Otherwise it is a child
+ * that shares the standard streams. A signal that stops the launcher stops the child first,
  * and the child's exit code becomes the launcher's. If the launcher is killed, the child notices
  * through {@code tempo.launcher.pid} and exits.
  */
@@ -48,10 +51,18 @@ public final class Launcher {
         }
         int java = sufficient ? Runtime.version().feature() : JavaFinder.version(javaHome);
         List<String> added = new ArrayList<>(options.withDefaults(arguments, java));
+        boolean isServer = JvmOptions.isServer(arguments);
         if (!options.nameACache()) {
-            added.addAll(cache.options());
+            List<String> trained = cache.options();
+            added.addAll(
+                    trained.isEmpty() && isServer
+                            ? ClassArchive.options(jar, System.getenv())
+                            : trained);
         }
         String classPath = System.getProperty("java.class.path");
+        if (isServer && sufficient && JvmOptions.isLinux()) {
+            tryToBecome(command(javaHome, added, classPath, arguments));
+        }
         System.exit(await(child(javaHome, added, classPath, arguments).inheritIO()));
     }
 
@@ -63,18 +74,44 @@ public final class Launcher {
     /** The application in a JVM that exits when this process is gone. */
     static ProcessBuilder child(
             Path javaHome, List<String> options, String classPath, List<String> arguments) {
+        List<String> command = command(javaHome, options, classPath, arguments);
+        // First, so that a program that starts the launcher can name itself instead.
+        command.add(1, "-Dtempo.launcher.pid=" + ProcessHandle.current().pid());
+        ProcessBuilder child = new ProcessBuilder(command);
+        child.environment().putAll(variables());
+        return child;
+    }
+
+    private static List<String> command(
+            Path javaHome, List<String> options, String classPath, List<String> arguments) {
         List<String> command = new ArrayList<>();
         command.add(JavaFinder.program(javaHome).toString());
-        // First, so that a program that starts the launcher can name itself instead.
-        command.add("-Dtempo.launcher.pid=" + ProcessHandle.current().pid());
         command.addAll(options);
         command.addAll(List.of("-cp", classPath, MAIN));
         command.addAll(arguments);
-        ProcessBuilder child = new ProcessBuilder(command);
+        return command;
+    }
+
+    /** The environment variables that the application needs in addition. */
+    private static Map<String, String> variables() {
+        Map<String, String> variables = new HashMap<>();
         if (inAsciiLocale()) {
-            child.environment().put("LC_ALL", "C.UTF-8");
+            variables.put("LC_ALL", "C.UTF-8");
         }
-        return child;
+        // As in the image. By default, glibc keeps freed memory in eight arenas for each processor.
+        variables.put("MALLOC_ARENA_MAX", System.getenv().getOrDefault("MALLOC_ARENA_MAX", "4"));
+        return variables;
+    }
+
+    /** Returns only if this process cannot be replaced by the command. */
+    private static void tryToBecome(List<String> command) {
+        try {
+            Class.forName("io.tempo.app.ProcessReplacement")
+                    .getMethod("run", List.class, Map.class)
+                    .invoke(null, command, variables());
+        } catch (ReflectiveOperationException | LinkageError unavailable) {
+            // A child process works everywhere.
+        }
     }
 
     /** In such a locale, the default of systemd services, a JVM opens only files with ASCII names. */

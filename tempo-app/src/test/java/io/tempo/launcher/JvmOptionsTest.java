@@ -56,7 +56,24 @@ final class JvmOptionsTest {
                 .noneMatch(option -> option.startsWith("-Xmn"));
         assertThat(given("-Xmx2g", "-Xms1g", "-XX:GCTimeRatio=19").withDefaults(SERVER))
                 .doesNotContain("-Xms32m", "-XX:GCTimeRatio=9");
-        assertThat(given("-Xmx640m").withDefaults(SERVER)).contains(PARALLEL);
+    }
+
+    @Test
+    void aSmallHeapGetsACollectorThatReturnsMemory() {
+        assertThat(given("-Xmx640m").withDefaults(SERVER))
+                .contains("-XX:+UseSerialGC", "-XX:NewSize=16m", "-XX:MaxNewSize=80m");
+        assertThat(given("-Xmx640m", "-Xms640m").withDefaults(SERVER))
+                .contains("-Xmn80m")
+                .doesNotContain("-Xms48m");
+    }
+
+    @Test
+    void serversAndCommandsHaveCompactHeadersUnlessTheUserHasACacheOrDecides() {
+        String compact = "-XX:+UseCompactObjectHeaders";
+        assertThat(given().withDefaults(SERVER)).contains(compact);
+        assertThat(given().withDefaults(List.of("query"))).contains(compact);
+        assertThat(given("-XX:AOTCache=own.aot").withDefaults(SERVER)).doesNotContain(compact);
+        assertThat(given("-XX:-UseCompactObjectHeaders").withDefaults(SERVER)).doesNotContain(compact);
     }
 
     @Test
@@ -93,9 +110,9 @@ final class JvmOptionsTest {
     @ParameterizedTest
     @CsvSource({
         "-Xmx2g -XX:+UseParallelGC, -Xmn256m",
-        "-Xmx4g -Xmx640M, -Xmn80m",
+        "-Xmx4g -Xmx640M, -XX:MaxNewSize=80m",
         "-XX:MaxHeapSize=1073741824 -XX:+UseSerialGC, -Xmn128m",
-        "-XX:MaxRAM=512m -XX:MaxRAMPercentage=60.0, -Xmn38m"
+        "-XX:MaxRAM=512m -XX:MaxRAMPercentage=60.0, -XX:MaxNewSize=38m"
     })
     void everyHeapGetsTheSameProportions(String heap, String young) {
         assertThat(given(heap.split(" ", -1)).withDefaults(SERVER)).contains(young);

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.Target;
 import io.tempo.core.memory.Heap;
 import io.tempo.core.memory.HeapBreaker;
+import io.tempo.core.memory.HeapTrimmer;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.memory.MemoryPool;
 import io.tempo.core.tasks.PeriodicTask;
@@ -28,6 +29,9 @@ final class ProcessMemory implements AutoCloseable {
     private static final long BASE_BYTES = 56 << 20;
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
+
+    /** While most of the heap is not even committed. The checks are a third of an idle server's work. */
+    private static final Duration RELAXED_INTERVAL = Duration.ofMillis(500);
 
     private final Target target;
     private final boolean multitenant;
@@ -89,14 +93,21 @@ final class ProcessMemory implements AutoCloseable {
     }
 
     void start() {
-        checks.start(CHECK_INTERVAL);
+        Runtime jvm = Runtime.getRuntime();
+        checks.start(() -> jvm.totalMemory() < heapBytes / 8 ? RELAXED_INTERVAL : CHECK_INTERVAL);
     }
 
-    /** Adds a {@link HeapBreaker}; only for a process that has the JVM to itself. */
+    /** Adds a {@link HeapBreaker} and a {@link HeapTrimmer}, if the process has the JVM to itself. */
     void watchHeap(Runnable onStall) {
         HeapBreaker breaker = new HeapBreaker(pool, heap, onStall, metrics);
+        HeapTrimmer trimmer = new HeapTrimmer(HeapTrimmer.HeapSize.ofThisJvm());
         long began = System.nanoTime();
-        checkHeap = () -> breaker.check(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
+        checkHeap =
+                () -> {
+                    long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+                    breaker.check(millis);
+                    trimmer.check(millis);
+                };
     }
 
     private void check() {

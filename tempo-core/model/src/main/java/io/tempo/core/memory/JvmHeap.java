@@ -1,5 +1,8 @@
 package io.tempo.core.memory;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
+import com.sun.management.ThreadMXBean;
+
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
@@ -7,7 +10,11 @@ import java.lang.management.MemoryType;
 import java.lang.management.MemoryUsage;
 
 /** Reads the management beans of any of the JDK's collectors. Thread-safe. */
-final class JvmHeap implements Heap {
+final class JvmHeap implements Heap, HeapTrimmer.HeapSize {
+
+    private static final String MIN_FREE = "MinHeapFreeRatio";
+    private static final String MAX_FREE = "MaxHeapFreeRatio";
+    private static final int SHRUNK_FREE_PERCENT = 30;
 
     private final MemoryPoolMXBean old =
             ManagementFactory.getMemoryPoolMXBeans().stream()
@@ -50,6 +57,38 @@ final class JvmHeap implements Heap {
             millis += Math.max(0, collector.getCollectionTime());
         }
         return millis;
+    }
+
+    @Override
+    public long allocatedBytes() {
+        return ManagementFactory.getPlatformMXBean(ThreadMXBean.class).getTotalThreadAllocatedBytes();
+    }
+
+    @Override
+    public long committedBytes() {
+        return Runtime.getRuntime().totalMemory();
+    }
+
+    @Override
+    public long usedBytes() {
+        return committedBytes() - Runtime.getRuntime().freeMemory();
+    }
+
+    @Override
+    public void shrink() {
+        var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+        int min = percent(jvm, MIN_FREE);
+        int max = percent(jvm, MAX_FREE);
+        // In this order, since the JVM refuses a minimum above the maximum.
+        jvm.setVMOption(MIN_FREE, "0");
+        jvm.setVMOption(MAX_FREE, String.valueOf(Math.min(max, SHRUNK_FREE_PERCENT)));
+        collect();
+        jvm.setVMOption(MAX_FREE, String.valueOf(max));
+        jvm.setVMOption(MIN_FREE, String.valueOf(min));
+    }
+
+    private static int percent(HotSpotDiagnosticMXBean jvm, String option) {
+        return Integer.parseInt(jvm.getVMOption(option).getValue());
     }
 
     @Override

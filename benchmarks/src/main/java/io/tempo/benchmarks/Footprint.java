@@ -1,0 +1,157 @@
+package io.tempo.benchmarks;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/** Measures what a server costs that has little to do. */
+@Command(
+        name = "footprint",
+        description =
+                "Runs servers side by side: empty, under a light load, with their first queries, and"
+                        + " idle again. Prints their memory (proportional set size) and CPU time.")
+final class Footprint implements Callable<Integer> {
+
+    private static final int SAMPLE_SECONDS = 5;
+
+    @Parameters(
+            paramLabel = "COMMAND",
+            arity = "1..*",
+            description = "each server's command as one argument: 'java -jar tempo.jar'")
+    private List<String> commands = List.of();
+
+    @Option(names = "--rate", description = "spans per second, of 1 kB each")
+    private int rate = 200;
+
+    @Option(names = "--empty", description = "seconds before the first span")
+    private int emptySeconds = 60;
+
+    @Option(names = "--seconds", description = "seconds of sending")
+    private int loadSeconds = 360;
+
+    @Option(names = "--idle", description = "seconds after the queries")
+    private int idleSeconds = 180;
+
+    /** A running server, and its starts. */
+    private record Side(ServerApi api, MeasuredServer server, double firstReadySeconds) {}
+
+    @Override
+    public Integer call() throws IOException, InterruptedException, ExecutionException {
+        Path folder = Files.createTempDirectory("footprint");
+        List<Side> sides = new ArrayList<>();
+        ExecutorService threads = Executors.newCachedThreadPool();
+        try {
+            // One after the other, so that the starts do not compete for the processors.
+            for (String command : commands) {
+                sides.add(startTwice(command, folder.resolve("server-" + sides.size())));
+            }
+            List<Future<String>> results =
+                    sides.stream().map(side -> threads.submit(() -> measure(side))).toList();
+            for (int i = 0; i < sides.size(); i++) {
+                System.out.printf("%s%n%s", commands.get(i), results.get(i).get());
+            }
+        } finally {
+            threads.shutdownNow();
+            sides.forEach(side -> side.server.kill());
+        }
+        ServerSetup.delete(folder);
+        return 0;
+    }
+
+    private static Side startTwice(String command, Path folder)
+            throws IOException, InterruptedException {
+        ServerSetup setup = ServerSetup.withoutGenerator(List.of(command.split(" +")), folder);
+        double firstReadySeconds;
+        try (MeasuredServer first = setup.start()) {
+            firstReadySeconds = first.readySeconds();
+            first.stop();
+        }
+        return new Side(setup.api(), setup.start(), firstReadySeconds);
+    }
+
+    private String measure(Side side) throws IOException, InterruptedException, ExecutionException {
+        MeasuredServer server = side.server;
+        TimeUnit.SECONDS.sleep(emptySeconds);
+        long empty = ProcessCost.proportionalMegabytes(server.process());
+
+        long start = Instant.now().getEpochSecond() - 60;
+        double cpu = server.cpuSeconds();
+        FleetSender.Sent sent;
+        double loaded;
+        try (ExecutorService sampler = Executors.newSingleThreadExecutor()) {
+            Future<Double> samples = sampler.submit(() -> meanOfSecondHalf(server));
+            sent =
+                    FleetSender.send(
+                            side.api, rate, Duration.ofSeconds(loadSeconds), Duration.ofSeconds(5));
+            loaded = samples.get();
+        }
+        double loadShare = (server.cpuSeconds() - cpu) / loadSeconds;
+
+        double searchSeconds = query(side.api, start, sent.spans());
+        cpu = server.cpuSeconds();
+        TimeUnit.SECONDS.sleep(idleSeconds);
+        return """
+          ready after %.1f s (%.1f CPU s); at the first start, %.1f s
+          MiB: %d empty, %.0f under load, %d idle again
+          share of a core: %.1f%% under load, %.1f%% idle
+          first search: %.2f s
+        """
+                .formatted(
+                        server.readySeconds(),
+                        server.readyCpuSeconds(),
+                        side.firstReadySeconds,
+                        empty,
+                        loaded,
+                        ProcessCost.proportionalMegabytes(server.process()),
+                        100 * loadShare,
+                        100 * (server.cpuSeconds() - cpu) / idleSeconds,
+                        searchSeconds);
+    }
+
+    /** Memory rises and falls with collections and blocks, so one sample would be chance. */
+    private double meanOfSecondHalf(MeasuredServer server) throws InterruptedException {
+        TimeUnit.SECONDS.sleep(loadSeconds / 2);
+        int samples = Math.max(1, loadSeconds / 2 / SAMPLE_SECONDS);
+        double sum = 0;
+        for (int i = 0; i < samples; i++) {
+            TimeUnit.SECONDS.sleep(SAMPLE_SECONDS);
+            sum += ProcessCost.proportionalMegabytes(server.process());
+        }
+        return sum / samples;
+    }
+
+    /** Searches, opens a trace, lists tags and counts; returns the seconds of the search. */
+    private static double query(ServerApi api, long start, long spans)
+            throws IOException, InterruptedException {
+        String tenant = DaysOfTraces.TENANT;
+        long end = Instant.now().getEpochSecond() + 60;
+        long began = System.nanoTime();
+        JsonNode found = api.query(tenant, "/api/search", "{ duration > 100ms }", start, end);
+        double seconds = (System.nanoTime() - began) / 1e9;
+        api.trace(tenant, found.at("/traces/0/traceID").asText());
+        api.query(tenant, "/api/v2/search/tags", "", start, end);
+        // The last spans end up to a few seconds after they are sent, and counts end at now.
+        TimeUnit.SECONDS.sleep(SAMPLE_SECONDS);
+        long counted = api.count(tenant, start, end);
+        if (counted != spans) {
+            throw new IOException("%,d spans were sent, and %,d counted".formatted(spans, counted));
+        }
+        return seconds;
+    }
+}

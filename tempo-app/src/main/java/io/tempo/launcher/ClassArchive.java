@@ -1,0 +1,84 @@
+package io.tempo.launcher;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The archive of loaded classes (JEP 350) for a server without a {@link StartupCache}. The JVM
+ * writes it into the user's cache folder when the server first exits, and again after a change of
+ * the jar or of Java.
+ */
+final class ClassArchive {
+
+    /** A server's archive has 40 MB. A start that fails early leaves one that is of little use. */
+    private static final long MIN_BYTES = 25 << 20;
+
+    /** Archives of other jars that are kept, since several versions may be in use. */
+    private static final int MAX_OTHERS = 2;
+
+    private ClassArchive() {}
+
+    /** The JVM options that use or write the archive; none without a folder for it. */
+    static List<String> options(Path jar, Map<String, String> environment) {
+        try {
+            Path folder = folder(environment);
+            if (!folder.isAbsolute()
+                    || folder.toString().contains(File.pathSeparator)
+                    || !Files.isRegularFile(jar)
+                    || !Files.isWritable(Files.createDirectories(folder))
+                    || !isOwn(folder)) {
+                return List.of();
+            }
+            File archive = folder.resolve(Integer.toHexString(jar.hashCode()) + ".jsa").toFile();
+            if (archive.length() < MIN_BYTES) {
+                delete(archive);
+                deleteOldest(folder);
+            }
+            return List.of(
+                    "-XX:+AutoCreateSharedArchive",
+                    "-XX:SharedArchiveFile=" + archive,
+                    StartupCache.QUIET);
+        } catch (IOException | InvalidPathException | UnsupportedOperationException noFolder) {
+            return List.of();
+        }
+    }
+
+    /** systemd sets {@code CACHE_DIRECTORY} for a service with {@code CacheDirectory=}. */
+    private static Path folder(Map<String, String> environment) {
+        if (environment.containsKey("CACHE_DIRECTORY")) {
+            return Path.of(environment.get("CACHE_DIRECTORY"), "tempo");
+        }
+        String caches = environment.getOrDefault("XDG_CACHE_HOME", "");
+        return caches.isEmpty()
+                ? Path.of(System.getProperty("user.home"), ".cache", "tempo")
+                : Path.of(caches, "tempo");
+    }
+
+    /** An archive is code, so root must not take one from the user who called sudo. */
+    private static boolean isOwn(Path folder) throws IOException {
+        String owner = Files.getOwner(folder).getName();
+        // Windows puts the domain before the name.
+        return owner.substring(owner.indexOf('\\') + 1).equals(System.getProperty("user.name"));
+    }
+
+    private static void deleteOldest(Path folder) {
+        File[] archives = folder.toFile().listFiles((parent, name) -> name.endsWith(".jsa"));
+        Arrays.stream(archives == null ? new File[0] : archives)
+                .sorted(Comparator.comparing(File::lastModified).reversed())
+                .skip(MAX_OTHERS)
+                .forEach(ClassArchive::delete);
+    }
+
+    private static void delete(File archive) {
+        // The JVM makes it read-only, which on Windows prevents deletion.
+        archive.setWritable(true);
+        archive.delete();
+    }
+}

@@ -1,0 +1,57 @@
+package io.tempo.launcher;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+final class ClassArchiveTest {
+
+    @TempDir private Path folder;
+
+    private List<String> options(String jar, Path caches) throws IOException {
+        return ClassArchive.options(
+                Files.writeString(folder.resolve(jar), "classes"),
+                Map.of("XDG_CACHE_HOME", caches.toString()));
+    }
+
+    /** As a server would at its exit. */
+    private Path write(String jar, long bytes) throws IOException {
+        Path archive = Path.of(options(jar, folder).get(1).split("=", 2)[1]);
+        try (RandomAccessFile file = new RandomAccessFile(archive.toFile(), "rw")) {
+            file.setLength(bytes);
+        }
+        return archive;
+    }
+
+    @Test
+    void archiveOfAFailedStartIsWrittenAgain() throws IOException {
+        Path whole = write("a.jar", 26 << 20);
+        Path partial = write("b.jar", 1 << 20);
+        assertThat(options("a.jar", folder)).contains("-XX:SharedArchiveFile=" + whole);
+        assertThat(options("b.jar", folder)).contains("-XX:+AutoCreateSharedArchive");
+        assertThat(whole).exists();
+        assertThat(partial).doesNotExist();
+    }
+
+    @Test
+    void archivesOfOldJarsDoNotPileUp() throws IOException {
+        for (int version = 0; version < 6; version++) {
+            write(version + ".jar", 1);
+        }
+        assertThat(folder.resolve("tempo").toFile().list()).hasSize(3);
+    }
+
+    @Test
+    void serverStartsWithoutAUsableFolder() throws IOException {
+        assertThat(options("a.jar", Files.createFile(folder.resolve("file")))).isEmpty();
+        assertThat(options("a.jar", Path.of("relative"))).isEmpty();
+    }
+}
