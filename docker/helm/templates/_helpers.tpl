@@ -81,6 +81,13 @@ backend_worker:
     {{- $config = mergeOverwrite $config (dict "backend_worker" (dict "compaction" (dict "max_bytes" $limit))) }}
   {{- end }}
 {{- end }}
+{{- if not (or $config.multitenancy_enabled $config.auth_enabled) }}
+  {{- /* The limit protects tenants from each other. Within one, a burst would make other services drop spans. */}}
+  {{- $ingestion := dig "overrides" "defaults" "ingestion" dict $config | default dict }}
+  {{- if not (hasKey $ingestion "max_traces_per_user") }}
+    {{- $_ := set $config.overrides.defaults "ingestion" (set $ingestion "max_traces_per_user" 0) }}
+  {{- end }}
+{{- end }}
 {{- toYaml $config }}
 {{- end }}
 

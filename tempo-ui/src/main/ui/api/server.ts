@@ -16,6 +16,10 @@ export interface ServerSettings {
   limits: { searchSeconds: number; metricsSeconds: number };
   /** Of the configured receiver. */
   otlpHttpPort?: number;
+  /** Whether that receiver listens on localhost only. */
+  otlpHttpIsLocal?: boolean;
+  /** Whether senders need a token. */
+  needsToken?: boolean;
   /** The file systems of the server's local folders. */
   disks?: { use: string; totalBytes: number; usableBytes: number }[];
 }

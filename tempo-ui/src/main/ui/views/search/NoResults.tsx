@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 
 import '../../core';
 import { SCAN_LIMIT, withHint } from '../../api/metrics';
@@ -9,6 +9,7 @@ import { visible } from '../../api/values';
 import { time } from '../../parts/format';
 import { Copy } from '../../parts/Parts';
 import { stagesOf, written } from '../../query/stages';
+import { useAnswer } from '../../state/answer';
 import { pause } from '../../state/clock';
 import type { Range } from '../../state/range';
 import { currentView, linkChoosing, type View } from '../../state/url';
@@ -140,15 +141,19 @@ function hourAround(millis: number): string {
 }
 
 function FirstSpan({ port }: { port: number }) {
-  const endpoint = `http://${location.hostname}:${port}`;
+  const { needsToken = false, otlpHttpIsLocal } = useAnswer(serverSettings, []).value ?? {};
+  const isLocal = ['localhost', '127.0.0.1', '[::1]'].includes(location.hostname);
+  // Other machines reach a receiver on localhost only through the proxy that shows this page.
+  const endpoint = otlpHttpIsLocal && !isLocal ? location.origin : `http://${location.hostname}:${port}`;
   // The tenant comes from the URL, and ends up in a shell command.
   const tenant = currentView().tenant?.replace(/[^\w.-].*/s, '');
-  const [one] = useState(() => oneSpan(endpoint, tenant));
+  const one = useMemo(() => oneSpan(endpoint, tenant, needsToken), [endpoint, needsToken]);
+  const headers = [tenant && `X-Scope-OrgID=${tenant}`, needsToken && 'Authorization=Bearer%20$TEMPO_TOKEN'];
   const variables = [
     'SERVICE_NAME=my-service',
     `EXPORTER_OTLP_ENDPOINT=${endpoint}`,
     'EXPORTER_OTLP_PROTOCOL=http/protobuf',
-    ...(tenant ? [`EXPORTER_OTLP_HEADERS=X-Scope-OrgID=${tenant}`] : []),
+    ...(headers.some(Boolean) ? [`EXPORTER_OTLP_HEADERS=${headers.filter(Boolean).join(',')}`] : []),
     'METRICS_EXPORTER=none',
   ];
   return (
@@ -159,7 +164,12 @@ function FirstSpan({ port }: { port: number }) {
         switches their export off.
       </p>
       <Command text={variables.map((variable) => `export OTEL_${variable}`).join('\n')} />
-      {['localhost', '127.0.0.1', '[::1]'].includes(location.hostname) && (
+      {needsToken && (
+        <p>
+          Set <code>TEMPO_TOKEN</code> first, to a token with the role <code>write</code>.
+        </p>
+      )}
+      {isLocal && (
         <p>
           From another machine or a container, put this machine's address in place of <code>{location.hostname}</code>,
           and start the server with <code>-distributor.receivers.otlp.http.endpoint=0.0.0.0:{port}</code>.
@@ -190,7 +200,7 @@ function Command({ text }: { text: string }) {
   );
 }
 
-function oneSpan(endpoint: string, tenant: string | undefined): string {
+function oneSpan(endpoint: string, tenant: string | undefined, needsToken: boolean): string {
   const hex = (bytes: number) =>
     Array.from(crypto.getRandomValues(new Uint8Array(bytes)), (b) => b.toString(16).padStart(2, '0')).join('');
   const end = BigInt(Date.now()) * 1_000_000n;
@@ -205,5 +215,6 @@ function oneSpan(endpoint: string, tenant: string | undefined): string {
   const resource = { attributes: [{ key: 'service.name', value: { stringValue: 'shell' } }] };
   const body = { resourceSpans: [{ resource, scopeSpans: [{ spans: [span] }] }] };
   const header = tenant ? ` -H 'X-Scope-OrgID: ${tenant}'` : '';
-  return `curl ${endpoint}/v1/traces -H 'Content-Type: application/json'${header} -d '${JSON.stringify(body)}'`;
+  const token = needsToken ? ' -H "Authorization: Bearer $TEMPO_TOKEN"' : '';
+  return `curl ${endpoint}/v1/traces -H 'Content-Type: application/json'${header}${token} -d '${JSON.stringify(body)}'`;
 }

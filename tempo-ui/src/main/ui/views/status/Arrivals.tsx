@@ -24,6 +24,8 @@ export interface Ingest extends Counts {
   logRecords?: LogRecordCounts;
   /** Web pages whose spans were refused; `setting` is the key that would allow them. */
   refusedOrigins?: { origin: string; setting: string; requests: number; lastRefused: string }[];
+  /** Requests that were refused for their token. Their spans were not read. */
+  refusedTokens?: { requests: number; lastRefused: string; lastRefusal: string };
 }
 
 /** From this share on, a disk is shown as nearly full. */
@@ -40,6 +42,7 @@ export function Arrivals({ ingest }: { ingest: Ingest }) {
   return (
     <section class="arrivals">
       <h2>{`Spans since ${timeOf(ingest.since)}`}</h2>
+      {ingest.refusedTokens && <RefusedTokens {...ingest.refusedTokens} />}
       {ingest.refusedOrigins?.map(({ origin, setting, requests, lastRefused }) => (
         <p class="note problem">
           {`${count(requests, 'request')} from pages of ${visible(origin)} ${requests === 1 ? 'was' : 'were'} refused, the last at ${timeOf(lastRefused)}. To accept their spans, add this origin to `}
@@ -92,6 +95,14 @@ export function Arrivals({ ingest }: { ingest: Ingest }) {
       )}
       {ingest.logRecords && <LogRecords counts={ingest.logRecords} />}
     </section>
+  );
+}
+
+function RefusedTokens({ requests, lastRefused, lastRefusal }: NonNullable<Ingest['refusedTokens']>) {
+  return (
+    <p class="note problem">
+      {`${count(requests, 'request')} without a valid token ${requests === 1 ? 'was' : 'were'} refused, which the table does not count. The last, at ${timeOf(lastRefused)}: ${visible(lastRefusal)}`}
+    </p>
   );
 }
 

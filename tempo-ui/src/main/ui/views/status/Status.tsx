@@ -10,6 +10,7 @@ import { change, useView } from '../../state/url';
 import { pause } from '../../state/clock';
 import { Alerts, type AlertStatus } from './Alerts';
 import { Arrivals, Disks, type Ingest } from './Arrivals';
+import { Stored, type StoredBlocks } from './Stored';
 
 type Part = [name: string, state: string, reason: string];
 
@@ -26,6 +27,7 @@ interface Report {
   /** Absent in a process without a distributor; an error if it cannot be read. */
   ingest?: Ingest | Error;
   disks: ServerSettings['disks'];
+  stored?: StoredBlocks;
 }
 
 /** As returned by `/status/peers`. */
@@ -49,9 +51,9 @@ async function report(): Promise<Report> {
       (failure: ApiError) => failure.message,
     ),
     text('status/services').catch(unlessForbidden),
-    ask('settings').then((response) => response.json() as Promise<ServerSettings>),
+    ask('settings?stored').then((response) => response.json() as Promise<ServerSettings & Pick<Report, 'stored'>>),
   ]);
-  const known = { version: build.buildVersion ?? '', unready, disks: settings.disks };
+  const known = { version: build.buildVersion ?? '', unready, disks: settings.disks, stored: settings.stored };
   if (services === undefined) {
     return known;
   }
@@ -135,12 +137,14 @@ export function Status() {
           <p>{`Version ${state.version}`}</p>
           {state.peers && <Instances peers={state.peers} />}
           {state.alerts && <Alerts alerts={state.alerts} />}
+          {state.stored && <Stored stored={state.stored} />}
           {state.disks && <Disks disks={state.disks} />}
           {state.parts ? (
             <Components parts={state.parts} />
           ) : (
             <p>
               Components, counts of spans and the configuration are shown to tokens with the role <code>admin</code>.
+              With multitenancy, such a token must be valid for all tenants: <code>--tenant '*'</code>.
             </p>
           )}
         </section>

@@ -27,7 +27,14 @@ final class Help {
               -config.file=FILE               read this YAML file
               -target=all                     all for monolithic mode, or one component in microservices mode
               -server.http-listen-port=3200   the port of the web UI and the API
+              -server.http-listen-address=localhost
+              -distributor.receivers.otlp.http.endpoint=localhost:4318
+                                              the addresses of the web UI and of the receiver of spans
               -storage.trace.local.path=DIR   the folder for blocks
+              -backend-worker.compaction.block-retention=14d
+              -backend-worker.compaction.max-bytes=SIZE
+                                              how long traces are kept, and how much disk they may take
+              -auth.tokens-file=FILE          require tokens
               -version                        print the version and exit\
             """;
 

@@ -3,11 +3,13 @@ package io.tempo.app;
 import io.tempo.app.process.StartException;
 import io.tempo.app.process.TempoProcess;
 import io.tempo.core.config.LogFormat;
+import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.LoadedConfig;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -66,9 +68,19 @@ final class Server {
         Consumer<String> print = json ? log::info : System.out::println;
         process.addresses().forEach(print);
         process.dataLocation().filter(_ -> companion.keepsData()).ifPresent(print);
+        printChangedDefaults(loaded, print);
         companion.started(process);
         process.failure().join();
         return 1;
+    }
+
+    /** A first file changes more than its keys. Components always have one. */
+    static void printChangedDefaults(LoadedConfig loaded, Consumer<String> print) {
+        List<String> changed = loaded.defaultsChangedByFile();
+        if (!changed.isEmpty() && loaded.config().target() == Target.ALL) {
+            print.accept("with a configuration file, these keys have other defaults than without:");
+            changed.forEach(line -> print.accept("  " + line));
+        }
     }
 
     /**

@@ -110,6 +110,8 @@ final class TempoCommand implements Callable<Integer> {
         warn(loaded.warnings());
         try {
             warn(TempoProcess.check(loaded));
+            TempoProcess.dataLocation(loaded).ifPresent(System.out::println);
+            Server.printChangedDefaults(loaded, System.out::println);
             return 0;
         } catch (ConfigException e) {
             System.err.println(e.getMessage());

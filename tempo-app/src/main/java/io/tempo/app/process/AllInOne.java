@@ -5,9 +5,7 @@ import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.backend.worker.BackendWorker;
 import io.tempo.core.config.Config;
-import io.tempo.core.config.StorageConfig;
 import io.tempo.core.ingest.RecentRequests;
-import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;
@@ -15,8 +13,9 @@ import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.livestore.LiveStore;
 import io.tempo.livestore.LiveStoreSettings;
 
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -78,6 +77,7 @@ final class AllInOne implements Composition {
         BackendWorker worker = BackendParts.worker(shell, store, scheduler, Duration.ZERO);
         shell.intake("backend-worker", worker);
         DiskWatch.add(shell);
+        TempoTwoLog.warning(shell.loaded()).ifPresent(LoggerFactory.getLogger(TempoTwoLog.class)::warn);
         shell.addDownscaleHooks();
         intake = new Intake(shell);
         shell.listen();
@@ -98,35 +98,8 @@ final class AllInOne implements Composition {
 
     @Override
     public Optional<String> dataLocation(Shell shell) {
-        return Optional.of(
-                "data is kept in " + whereDataIs(shell.config()) + ", " + forHowLong(shell));
-    }
-
-    private static String forHowLong(Shell shell) {
         RetentionPolicy policy =
                 shell.tenants().compactionPolicy(TenantId.SINGLE_TENANT).retention();
-        Duration kept = policy.blocks();
-        String time =
-                kept.isZero()
-                        ? "for ever"
-                        : kept.equals(Duration.ofDays(kept.toDays()))
-                                ? "for " + kept.toDays() + " days"
-                                : "for " + GoDuration.format(kept);
-        return policy.yieldsToFullDisk()
-                ? time + ", or until the disk is nearly full: then the oldest data is deleted"
-                : time;
-    }
-
-    private String whereDataIs(Config config) {
-        StorageConfig.Trace trace = config.storage().trace();
-        Path live = config.liveStore().wal().path().toAbsolutePath().normalize();
-        return switch (trace.backend()) {
-            case LOCAL -> {
-                Path blocks = trace.local().path().toAbsolutePath().normalize();
-                boolean together = blocks.endsWith("blocks") && live.startsWith(blocks.getParent());
-                yield together ? blocks.getParent().toString() : blocks + " and " + live;
-            }
-            case S3, GCS, AZURE -> location + " (recent spans in " + live + ")";
-        };
+        return Optional.of(StorageNotice.of(shell.config(), location, policy));
     }
 }

@@ -52,17 +52,20 @@ final class BackendParts {
             BlockList blocks,
             BlockListPoller poller,
             RecentSpans recent) {
+        SchedulerContext context =
+                SchedulerContext.of(
+                        shell.loaded(),
+                        shell.tenants()::compactionPolicy,
+                        store,
+                        shell.indexes(store),
+                        blocks,
+                        recent,
+                        shell.clock(),
+                        shell.metrics());
+        shell.storedSize(blocks).measureWith(context.sizes()::of);
         BackendScheduler scheduler =
                 new BackendScheduler(
-                        SchedulerContext.of(
-                                shell.loaded(),
-                                shell.tenants()::compactionPolicy,
-                                store,
-                                shell.indexes(store),
-                                blocks,
-                                recent,
-                                shell.clock(),
-                                shell.metrics()),
+                        context,
                         isPeer(shell.config()) ? name() + LeaseWatch.MEMBER_SUFFIX : name(),
                         poller::pollForNewBlocks);
         scheduler.register(shell.http());

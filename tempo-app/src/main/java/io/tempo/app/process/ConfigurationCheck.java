@@ -117,6 +117,7 @@ final class ConfigurationCheck {
                 receivers();
                 storage();
                 metrics();
+                TempoTwoLog.warning(loaded).map(loaded::problem).ifPresent(warnings::add);
                 attempt(() -> AlertsPart.check(config));
             }
             case DISTRIBUTOR -> {

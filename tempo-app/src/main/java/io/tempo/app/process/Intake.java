@@ -2,6 +2,7 @@ package io.tempo.app.process;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.HttpService;
@@ -66,7 +67,19 @@ final class Intake {
     }
 
     private JsonNode status() {
-        return distributor == null ? JsonNodeFactory.instance.objectNode() : distributor.status();
+        ObjectNode status = JsonNodeFactory.instance.objectNode();
+        if (distributor != null) {
+            status.setAll((ObjectNode) distributor.status());
+        }
+        shell.gate()
+                .refusedSenders()
+                .ifPresent(
+                        refused ->
+                                status.putObject("refusedTokens")
+                                        .put("requests", refused.requests())
+                                        .put("lastRefused", refused.last().toString())
+                                        .put("lastRefusal", refused.reason()));
+        return status;
     }
 
     /**

@@ -30,6 +30,7 @@ import io.tempo.core.server.Gate;
 import io.tempo.core.server.Readiness;
 import io.tempo.core.server.RequestDurations;
 import io.tempo.core.server.StatusPage;
+import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.querier.ScanScheduler;
 
@@ -72,6 +73,7 @@ final class Shell implements AutoCloseable {
     private final Startup startup;
     private boolean listening;
     private IndexStore indexes;
+    private StoredSize storedSize;
     private ScanScheduler scans;
 
     /**
@@ -160,6 +162,14 @@ final class Shell implements AutoCloseable {
             indexes.bindMetrics(metrics);
         }
         return indexes;
+    }
+
+    /** The size of the blocks in the process's list. */
+    StoredSize storedSize(BlockList blocks) {
+        if (storedSize == null) {
+            storedSize = new StoredSize(this, blocks);
+        }
+        return storedSize;
     }
 
     ProcessMemory memory() {

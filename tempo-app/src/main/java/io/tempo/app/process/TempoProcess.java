@@ -2,6 +2,8 @@ package io.tempo.app.process;
 
 import com.linecorp.armeria.server.Server;
 
+import io.tempo.core.config.Config;
+import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.config.schema.ConfigProblem;
@@ -44,6 +46,15 @@ public final class TempoProcess implements AutoCloseable {
      */
     public static List<ConfigProblem> check(LoadedConfig loaded) {
         return ConfigurationCheck.run(loaded);
+    }
+
+    /** What {@link #dataLocation} would say of a configuration, without the limits of tenants. */
+    public static Optional<String> dataLocation(LoadedConfig loaded) {
+        Config config = loaded.config();
+        var limits = config.overrides().defaults().compaction();
+        var retention = TenantSettings.retention(config, limits, false, loaded.zeroConfig());
+        return Optional.of(StorageNotice.of(config, "the bucket", retention))
+                .filter(_ -> config.target() == Target.ALL);
     }
 
     /**

@@ -85,19 +85,23 @@ record TenantSettings(
 
     CompactionPolicy compactionPolicy(TenantId tenant) {
         var limits = overrides.forTenant(tenant).compaction();
-        var common = config.backendWorker().compaction();
-        boolean own = !limits.blockRetention().isZero();
         return new CompactionPolicy(
                 limits.compactionDisabled(),
                 limits.compactionWindow(),
-                new RetentionPolicy(
-                        own ? limits.blockRetention() : common.blockRetention(),
-                        own
-                                ? "compaction.block_retention in its limits"
-                                : retentionIsSet ? RETENTION : "",
-                        limits.traceRetention(),
-                        limits.maxBytes(),
-                        isUnconfigured || limits.maxBytes() > 0 || common.maxBytes() > 0));
+                retention(config, limits, retentionIsSet, isUnconfigured));
+    }
+
+    /** The retention of a tenant with these limits. */
+    static RetentionPolicy retention(
+            Config config, io.tempo.core.config.Limits.Compaction limits, boolean retentionIsSet, boolean isUnconfigured) {
+        var common = config.backendWorker().compaction();
+        boolean own = !limits.blockRetention().isZero();
+        return new RetentionPolicy(
+                own ? limits.blockRetention() : common.blockRetention(),
+                own ? "compaction.block_retention in its limits" : retentionIsSet ? RETENTION : "",
+                limits.traceRetention(),
+                limits.maxBytes(),
+                isUnconfigured || limits.maxBytes() > 0 || common.maxBytes() > 0);
     }
 
     @Override

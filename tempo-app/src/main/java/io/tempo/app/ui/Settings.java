@@ -3,6 +3,7 @@ package io.tempo.app.ui;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
+import io.tempo.core.config.AuthConfig;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.config.StorageBackend;
@@ -13,6 +14,8 @@ import io.tempo.querier.api.QueryLimits;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
 import java.util.function.Function;
 
 /** Server settings that the page needs, as JSON: links to other tools, query limits, disk space. */
@@ -20,13 +23,24 @@ public final class Settings {
 
     private final Config config;
     private final Function<TenantId, QueryLimits> limits;
+    private final Function<TenantId, Stored> stored;
+
+    /**
+     * The stored blocks of a tenant.
+     *
+     * @param maxBytes 0 for no limit
+     * @param ofAllTenants whether the size and the limit are those of all tenants together
+     * @param oldest the start of its oldest block
+     */
+    public record Stored(long bytes, long maxBytes, boolean ofAllTenants, Optional<Instant> oldest) {}
 
     /**
      * Settings of a server.
      *
      * @param limits a tenant's current query limits
      */
-    public Settings(Config config, Function<TenantId, QueryLimits> limits) {
+    public Settings(Config config, Function<TenantId, QueryLimits> limits, Function<TenantId, Stored> stored) {
+        this.stored = stored;
         this.config = config;
         this.limits = limits;
     }
@@ -35,8 +49,12 @@ public final class Settings {
         return config.ui();
     }
 
-    /** The settings for a tenant. */
-    String json(TenantId tenant) {
+    /**
+     * The settings for a tenant.
+     *
+     * @param withStored whether to add the size of the blocks, which visits each of them
+     */
+    String json(TenantId tenant, boolean withStored) {
         QueryLimits own = limits.apply(tenant);
         QueryFrontendConfig common = config.queryFrontend();
         ObjectNode json = JsonNodeFactory.instance.objectNode();
@@ -54,6 +72,20 @@ public final class Settings {
                 .map(http -> http.server().endpoint().replaceFirst(".*:", ""))
                 .filter(port -> port.matches("[1-9]\\d{0,4}"))
                 .ifPresent(port -> json.put("otlpHttpPort", Integer.parseInt(port)));
+        config.distributor()
+                .receivers()
+                .otlpHttp()
+                .filter(http -> http.server().endpoint().matches("(localhost|127\\.[\\d.]+|\\[::1]):\\d+"))
+                .ifPresent(_ -> json.put("otlpHttpIsLocal", true));
+        if (config.auth().filter(AuthConfig::requiresTokens).isPresent()) {
+            json.put("needsToken", true);
+        }
+        if (withStored) {
+            Stored blocks = stored.apply(tenant);
+            ObjectNode node = json.putObject("stored");
+            node.put("bytes", blocks.bytes).put("maxBytes", blocks.maxBytes).put("ofAllTenants", blocks.ofAllTenants);
+            blocks.oldest.ifPresent(oldest -> node.put("oldest", oldest.toString()));
+        }
         if (config.target() == Target.ALL) {
             addDisk(json, "Recent spans", config.liveStore().wal().path());
         }

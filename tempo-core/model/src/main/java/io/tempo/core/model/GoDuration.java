@@ -28,6 +28,19 @@ public final class GoDuration {
      * @throws IllegalArgumentException saying what is wrong
      */
     public static long parseNanos(String text) {
+        return parseNanos(text, false);
+    }
+
+    /**
+     * As {@link #parse}, with the further unit {@code d} for 24 hours.
+     *
+     * @throws IllegalArgumentException saying what is wrong
+     */
+    public static Duration parseWithDays(String text) {
+        return Duration.ofNanos(parseNanos(text, true));
+    }
+
+    private static long parseNanos(String text, boolean days) {
         int i = 0;
         boolean negative = false;
         if (!text.isEmpty() && (text.charAt(0) == '-' || text.charAt(0) == '+')) {
@@ -75,7 +88,7 @@ public final class GoDuration {
             while (i < text.length() && text.charAt(i) != '.' && !isDigit(text.charAt(i))) {
                 i++;
             }
-            long unit = unitNanos(text, text.substring(unitStart, i));
+            long unit = unitNanos(text, text.substring(unitStart, i), days);
             try {
                 total = Math.addExact(total, Math.multiplyExact(whole, unit));
                 total = Math.subtractExact(total, (long) (fraction * (unit / scale)));
@@ -160,7 +173,11 @@ public final class GoDuration {
         return c >= '0' && c <= '9';
     }
 
-    private static long unitNanos(String text, String unit) {
+    private static long unitNanos(String text, String unit, boolean days) {
+        if (days && unit.equals("d")) {
+            return 24 * HOUR;
+        }
+        String units = days ? "(ns, us, ms, s, m, h or d)" : "(ns, us, ms, s, m or h)";
         return switch (unit) {
             case "ns" -> 1;
             case "us", "µs", "μs" -> MICRO;
@@ -168,8 +185,8 @@ public final class GoDuration {
             case "s" -> SECOND;
             case "m" -> MINUTE;
             case "h" -> HOUR;
-            case "" -> throw invalid(text, "a unit is missing (ns, us, ms, s, m or h)");
-            default -> throw invalid(text, "unknown unit '" + unit + "' (ns, us, ms, s, m or h)");
+            case "" -> throw invalid(text, "a unit is missing " + units);
+            default -> throw invalid(text, "unknown unit '" + unit + "' " + units);
         };
     }
 

@@ -23,12 +23,14 @@ import io.tempo.core.tasks.Warnings;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Decides for every HTTP request and gRPC call whether it may use its route, and for which tenants.
@@ -56,6 +58,10 @@ public final class Gate implements DecoratingHttpServiceFunction {
             InternalToken internalToken,
             boolean protectMetrics) {}
 
+    /** A count of refused requests, with the time and the reason of the last. */
+    public record RefusedSenders(long requests, Instant last, String reason) {}
+
+    private final AtomicReference<RefusedSenders> refusedSenders = new AtomicReference<>();
     private final Warnings warnings = new Warnings(Gate.class);
     private final Rules rules;
     private final RequestOrigins origins;
@@ -121,6 +127,7 @@ public final class Gate implements DecoratingHttpServiceFunction {
             if (ctx.sessionProtocol().isMultiplex() || origins.isLocalName(host, listenHost)) {
                 return next.serve(ctx, request);
             }
+            warnings.warn("host", "refused a request for a host name that is not local; behind a proxy, add its name to server.allowed_hosts");
             return refuse(
                     request,
                     "host",
@@ -158,7 +165,7 @@ public final class Gate implements DecoratingHttpServiceFunction {
                         (found, failure) ->
                                 failure == null
                                         ? enter(access, Optional.of(found), service, ctx, request)
-                                        : refuse(request, "token", refusal(failure)),
+                                        : refuseToken(access, ctx, request, refusal(failure)),
                         ctx.eventLoop()));
     }
 
@@ -244,6 +251,7 @@ public final class Gate implements DecoratingHttpServiceFunction {
         } catch (RequestException e) {
             // Collectors and proxies do not always show the answer to anyone.
             warnings.warn(requester.caller(), "refused a request: {}", e.getMessage());
+            countSender(access, e);
             return refuse(request, "permission", e);
         }
         requester.attachTo(ctx);
@@ -252,6 +260,32 @@ public final class Gate implements DecoratingHttpServiceFunction {
         } catch (Exception e) {
             return HttpResponse.ofFailure(e);
         }
+    }
+
+    /** A browser that is not signed in is refused all the time, so only senders are logged. */
+    private HttpResponse refuseToken(
+            Access access, ServiceRequestContext ctx, HttpRequest request, RequestException refusal) {
+        if (access == Access.WRITE) {
+            warnings.warn(
+                    "token",
+                    "refused spans from {}: {}",
+                    ctx.clientAddress().getHostAddress(),
+                    refusal.getMessage());
+        }
+        countSender(access, refusal);
+        return refuse(request, "token", refusal);
+    }
+
+    private void countSender(Access access, RequestException refusal) {
+        if (access == Access.WRITE) {
+            refusedSenders.updateAndGet(
+                    before -> new RefusedSenders(before == null ? 1 : before.requests + 1, Instant.now(), refusal.getMessage()));
+        }
+    }
+
+    /** The requests with spans that were refused for their token; empty if there were none. */
+    public Optional<RefusedSenders> refusedSenders() {
+        return Optional.ofNullable(refusedSenders.get());
     }
 
     private HttpResponse refuse(HttpRequest request, String reason, RequestException refusal) {

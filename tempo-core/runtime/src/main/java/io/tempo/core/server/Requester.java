@@ -69,7 +69,7 @@ public final class Requester {
         if (identity.get().grants().isEmpty()) {
             throw denied("token " + caller() + " does not have the role " + role(access));
         }
-        if (access == Access.OPERATOR || access == Access.METRICS) {
+        if (multitenancy && (access == Access.OPERATOR || access == Access.METRICS)) {
             if (!identity.get().hasAllTenants()) {
                 throw denied(
                         "this page is about the whole process, and token %s is not valid for all tenants ('*')"

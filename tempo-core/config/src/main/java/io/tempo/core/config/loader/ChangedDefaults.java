@@ -20,6 +20,15 @@ final class ChangedDefaults {
      *     it names are checked
      */
     static List<String> in(YamlTree file, boolean isOld) {
+        List<String> warnings = receivers(file, isOld);
+        if (isOld) {
+            warnings.addAll(others(file));
+        }
+        return warnings;
+    }
+
+    /** One line for each receiver whose address depends on Tempo's version, as a new list. */
+    static List<String> receivers(YamlTree file, boolean isOld) {
         List<String> warnings = new ArrayList<>();
         if (file.get(RECEIVERS) instanceof YamlTree receivers && !receivers.entries.isEmpty()) {
             var distributor = (SchemaNode.Block) Schema.ROOT.child("distributor");
@@ -33,12 +42,19 @@ final class ChangedDefaults {
                     RECEIVERS
                             + " is not set, so only OTLP is received, and only on localhost. Tempo"
                             + " 2 also received Jaeger, up to 2.6 on all interfaces: name the"
-                            + " receivers, each with an endpoint");
+                            + " receivers, each with an endpoint, such as receivers: {otlp: {protocols:"
+                            + " {grpc: {endpoint: '0.0.0.0:4317'}, http: {endpoint: '0.0.0.0:4318'}}}}");
         }
-        if (isOld && file.get("server.http_listen_port") == null) {
+        return warnings;
+    }
+
+    /** One line for each other key of a file of Tempo 2. */
+    static List<String> others(YamlTree file) {
+        List<String> warnings = new ArrayList<>();
+        if (file.get("server.http_listen_port") == null) {
             warnings.add("server.http_listen_port is 3200 by default; up to Tempo 2.7 it was 80");
         }
-        if (isOld && file.get("distributor.max_attribute_bytes") == null) {
+        if (file.get("distributor.max_attribute_bytes") == null) {
             warnings.add(
                     "distributor.max_attribute_bytes cuts attributes at 2048 bytes by default; up"
                             + " to Tempo 2.6 they were kept whole, as with the value 0");

@@ -46,12 +46,17 @@ final class Checks {
                     "https?://(\\[[0-9a-fA-F:.]+]|[\\w.-]+)(:\\d{1,5})?(/[\\w.~%/:@+=,-]*)?");
 
     private final Section values;
+    private final boolean isConverted;
     private final Map<String, Position> positions;
     private final List<ConfigProblem> errors = new ArrayList<>();
     private final List<ConfigProblem> blockers = new ArrayList<>();
     private final List<ConfigProblem> warnings = new ArrayList<>();
 
-    Checks(Section values, Map<String, Position> positions) {
+    /**
+     * @param isConverted whether the file is one of Tempo 2
+     */
+    Checks(Section values, Map<String, Position> positions, boolean isConverted) {
+        this.isConverted = isConverted;
         this.values = values;
         this.positions = positions;
     }
@@ -76,6 +81,7 @@ final class Checks {
         backend();
         scheduler();
         caches();
+        tokens();
         receivers();
         LimitChecks limits = new LimitChecks(positions, errors);
         limits.limits(values.section("overrides").section("defaults"), "overrides.defaults");
@@ -304,16 +310,35 @@ final class Checks {
         if (number(fewest) > most) {
             error(fewest, "expected at most max_input_blocks, " + most);
         }
-        String schedulers = "backend_scheduler.provider.compaction.compaction.block_retention";
-        String workers = "backend_worker.compaction.block_retention";
-        if (values.isWrittenAt(schedulers) && !duration(schedulers).equals(duration(workers))) {
-            warn(schedulers, "has no effect: " + workers + " applies instead, which is " + shown(workers));
-        }
+        ignoredRetention("block_retention");
+        ignoredRetention("compacted_block_retention");
         if (duration("backend_scheduler.provider.redaction.rescan_delay").compareTo(prune) >= 0) {
             error(
                     "backend_scheduler.provider.redaction.rescan_delay",
                     "expected less than backend_scheduler.work.prune_age, "
                             + GoDuration.format(prune));
+        }
+    }
+
+    /** Version 3 of the chart {@code tempo} writes its retention there. */
+    private void ignoredRetention(String key) {
+        String schedulers = "backend_scheduler.provider.compaction.compaction." + key;
+        String workers = "backend_worker.compaction." + key;
+        // Only a written retention applies to Tempo's blocks, even if it equals the default.
+        boolean applies =
+                duration(schedulers).equals(duration(workers))
+                        && (values.isWrittenAt(workers) || !key.equals("block_retention"));
+        if (values.isWrittenAt(schedulers) && !applies) {
+            warn(
+                    schedulers,
+                    "has no effect: %s applies instead, which is %s. Set that key to %s"
+                            .formatted(workers, shown(workers) + (values.isWrittenAt(workers) ? "" : " by default"), shown(schedulers)));
+        }
+    }
+
+    private void tokens() {
+        if (flag("auth_enabled") && values.section("auth") == null) {
+            warn("auth_enabled", "means multitenancy, and asks for no token. For tokens, set auth.tokens_file (-auth.tokens-file)");
         }
     }
 
@@ -341,7 +366,12 @@ final class Checks {
     private void receivers() {
         Section receivers = values.section("distributor").section("receivers");
         if (receivers(receivers, "distributor.receivers", new HashMap<>()) == 0 && distributes()) {
-            warn("distributor.receivers", "names no protocol: no spans can be received");
+            String problem = "names no protocol: no spans can be received";
+            if (isConverted) {
+                error("distributor.receivers", problem + "; add otlp: {protocols: {grpc: {endpoint: '0.0.0.0:4317'}}}");
+            } else {
+                warn("distributor.receivers", problem);
+            }
         }
     }
 

@@ -1,6 +1,8 @@
 package io.tempo.core.config.loader;
 
 import io.tempo.core.config.schema.ConfigException;
+import io.tempo.core.config.schema.ConfigProblem;
+import io.tempo.core.config.schema.Position;
 import io.tempo.core.config.schema.Schema;
 import io.tempo.core.config.schema.SchemaNode;
 import io.tempo.core.config.schema.Spelling;
@@ -22,13 +24,15 @@ import java.util.Map;
  *
  * @param file {@code -config.file}; "" for none
  * @param settings what the other flags say, in their order
+ * @param warnings about flags that are ignored
  */
 record CommandLine(
         String file,
         boolean expandEnvironment,
         LoadedConfig.Mode mode,
         String healthUrl,
-        List<Setting> settings) {
+        List<Setting> settings,
+        List<ConfigProblem> warnings) {
 
     /**
      * A flag that sets a key.
@@ -51,6 +55,8 @@ record CommandLine(
                     Map.entry("h", true),
                     Map.entry("health", true),
                     Map.entry("health.url", false),
+                    // Of Tempo 2. Its Helm chart always passes it.
+                    Map.entry("mem-ballast-size-mbs", false),
                     // Profiling of the Go runtime.
                     Map.entry("mutex-profile-fraction", false),
                     Map.entry("block-profile-threshold", false));
@@ -70,6 +76,7 @@ record CommandLine(
         boolean help = false;
         boolean health = false;
         List<Setting> settings = new ArrayList<>();
+        List<ConfigProblem> warnings = new ArrayList<>();
         for (int i = 0; i < arguments.size(); i++) {
             String word = arguments.get(i);
             if (word.length() < 2 || word.charAt(0) != '-' || word.equals("--")) {
@@ -108,6 +115,10 @@ record CommandLine(
                 case "help", "h" -> help = bool(flag, value);
                 case "health" -> health = bool(flag, value);
                 case "health.url" -> healthUrl = value;
+                case "mem-ballast-size-mbs" ->
+                        warnings.add(
+                                new ConfigProblem(
+                                        Position.flag(flag), "", "has no effect: it tuned the garbage collector of Go"));
                 default -> {} // profiling
             }
         }
@@ -119,7 +130,7 @@ record CommandLine(
                                 : health
                                         ? LoadedConfig.Mode.HEALTH
                                         : verify ? LoadedConfig.Mode.VERIFY : LoadedConfig.Mode.RUN;
-        return new CommandLine(file, expand, mode, healthUrl, List.copyOf(settings));
+        return new CommandLine(file, expand, mode, healthUrl, List.copyOf(settings), List.copyOf(warnings));
     }
 
     private static SchemaNode.Leaf leaf(String name, String flag) {

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 
 /**
  * Assembles the configuration of a process: defaults, then the YAML file, then flags. Whatever is
- * wrong is reported at once, each with its place.
+ * wrong is reported at once, each with its place. A file of Tempo 2 is converted first.
  */
 public final class ConfigLoader {
 
@@ -41,6 +41,9 @@ public final class ConfigLoader {
 
     /** Where limits in the flat form begin; null if there are none. */
     private Position flatLimits;
+
+    /** Whether the file is one of Tempo 2. */
+    private boolean isConverted;
 
     private ConfigLoader() {}
 
@@ -64,23 +67,45 @@ public final class ConfigLoader {
         CommandLine line = CommandLine.parse(arguments);
         return switch (line.mode()) {
             case HELP, VERSION, HEALTH -> new ConfigLoader().finish(line, false, false);
-            case RUN, VERIFY -> {
-                ConfigLoader loader = new ConfigLoader();
-                boolean file = !line.file().isEmpty();
-                if (file) {
-                    String text = readFile(line.file());
-                    loader.document(
-                            line.file(),
-                            line.expandEnvironment()
-                                    ? Environment.expand(line.file(), text, environment)
-                                    : ExpandedText.of(text));
-                }
-                Profile.fillReceivers(loader.values);
-                loader.flags(line.settings());
-                loader.refuseLegacyLimits();
-                yield loader.finish(line, file, true);
-            }
+            case RUN, VERIFY ->
+                    line.file().isEmpty()
+                            ? new ConfigLoader().withFlags(line).finish(line, false, true)
+                            : loadFile(line, environment);
         };
+    }
+
+    /** A file that is valid as it is never gets converted, which would move its data folder. */
+    private static LoadedConfig loadFile(CommandLine line, Map<String, String> environment) {
+        String text = readFile(line.file());
+        YamlNode.Mapping root =
+                parse(
+                        line.file(),
+                        line.expandEnvironment()
+                                ? Environment.expand(line.file(), text, environment)
+                                : ExpandedText.of(text));
+        ConfigLoader loader = new ConfigLoader();
+        try {
+            loader.document(root).withFlags(line);
+        } catch (ConfigException invalid) {
+            if (loader.problems.isEmpty()) {
+                throw invalid; // a flag is wrong
+            }
+            TempoTwoFile old =
+                    TempoTwoFile.convert(line.file(), root, line.settings()).orElseThrow(() -> invalid);
+            loader = new ConfigLoader();
+            loader.isConverted = true;
+            loader.warnings.addAll(old.warnings());
+            loader.document(ExpandedValues.decide(old.root(), Schema.ROOT)).withFlags(line);
+        }
+        return loader.finish(line, true, true);
+    }
+
+    private ConfigLoader withFlags(CommandLine line) {
+        Profile.fillReceivers(values);
+        flags(line.settings());
+        warnings.addAll(line.warnings());
+        refuseLegacyLimits();
+        return this;
     }
 
     /**
@@ -92,7 +117,7 @@ public final class ConfigLoader {
      */
     public static LoadedConfig loadYaml(String source, String yaml) {
         ConfigLoader loader = new ConfigLoader();
-        loader.document(source, ExpandedText.of(yaml));
+        loader.document(parse(source, ExpandedText.of(yaml)));
         loader.refuseLegacyLimits();
         return loader.finish(CommandLine.parse(List.of("-config.verify")), true, false);
     }
@@ -140,9 +165,11 @@ public final class ConfigLoader {
         }
     }
 
-    private void document(String source, ExpandedText text) {
-        YamlNode.Mapping root =
-                ExpandedValues.decide(YamlDocument.parse(source, text), Schema.ROOT);
+    private static YamlNode.Mapping parse(String source, ExpandedText text) {
+        return ExpandedValues.decide(YamlDocument.parse(source, text), Schema.ROOT);
+    }
+
+    private ConfigLoader document(YamlNode.Mapping root) {
         Decoder decoder = new Decoder();
         decoder.decode(scoped(root), values, "");
         problems.addAll(decoder.problems());
@@ -151,6 +178,7 @@ public final class ConfigLoader {
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
+        return this;
     }
 
     /** The document with limits in the flat form, if it has such, made into the scoped form. */
@@ -202,6 +230,7 @@ public final class ConfigLoader {
                             "limits in the flat form of older releases need"
                                     + " enable_legacy_overrides: true; or put them in defaults. "
                                     + RetiredKeys.MIGRATE));
+            throw new ConfigException(problems);
         }
     }
 
@@ -294,7 +323,7 @@ public final class ConfigLoader {
         if ((Boolean) values.at("auth_enabled")) {
             values.setAt("multitenancy_enabled", true);
         }
-        Checks checks = new Checks(values, positions);
+        Checks checks = new Checks(values, positions, isConverted);
         checks.run();
         List<ConfigProblem> unsupported = new ArrayList<>();
         UnsupportedKeys.find(values, defaults, "", positions, unsupported);

@@ -70,6 +70,41 @@ public final class ConfigMigration {
         return new Result(kind, migration.tree.toString(), List.copyOf(migration.notes), warnings);
     }
 
+    /**
+     * A file that was converted in memory.
+     *
+     * @param root its keys keep their positions in the file
+     */
+    record Converted(YamlNode.Mapping root, List<String> notes) {}
+
+    /**
+     * Converts a main configuration; empty if it has nothing of Tempo 2.
+     *
+     * @throws ConfigException as {@link #migrate}
+     */
+    static Optional<Converted> convert(YamlNode.Mapping root) {
+        ConfigMigration migration = new ConfigMigration(YamlTree.of(root));
+        migration.main(root);
+        return migration.converted(root);
+    }
+
+    /** Likewise for the block {@code overrides} of a file of per-tenant limits. */
+    static Optional<Converted> convertTenants(YamlNode.Mapping root, YamlNode.Mapping tenants) {
+        ConfigMigration migration = new ConfigMigration(YamlTree.of(root));
+        migration.tenants(tenants);
+        return migration.converted(root);
+    }
+
+    private Optional<Converted> converted(YamlNode.Mapping root) {
+        if (notes.isEmpty()) {
+            return Optional.empty();
+        }
+        if (!problems.isEmpty()) {
+            throw new ConfigException(problems);
+        }
+        return Optional.of(new Converted(tree.toNode(root.position()), List.copyOf(notes)));
+    }
+
     /** A reference in brackets, {@code [${NAME}]}, is valid only after it has been expanded. */
     private static YamlNode.Mapping parse(String source, String yaml) {
         try {
@@ -81,7 +116,7 @@ public final class ConfigMigration {
 
     private void main(YamlNode.Mapping root) {
         boolean isCluster =
-                hasRing()
+                hasRing(tree)
                         && tree.get("target") == null
                         && tree.get("ingest.kafka") == null
                         && tree.get("peers") == null;
@@ -142,7 +177,7 @@ public final class ConfigMigration {
     /**
      * Compose files and charts name the target in the command, so only the ring shows a cluster.
      */
-    private boolean hasRing() {
+    static boolean hasRing(YamlTree tree) {
         String factor = YamlTree.text(tree.get("ingester.lifecycler.ring.replication_factor"));
         String store = YamlTree.text(tree.get("ingester.lifecycler.ring.kvstore.store"));
         return (tree.get("memberlist.join_members") instanceof List<?> members
@@ -201,7 +236,7 @@ public final class ConfigMigration {
             throw ConfigException.of(
                     value.position(),
                     from,
-                    "differs from " + to + ", which is " + present + "; remove one of them");
+                    "differs from " + to + (to.endsWith("key") ? "" : ", which is " + present) + "; remove one of them");
         }
         tree.put(to, value);
         notes.add("moved " + from + " to " + to);

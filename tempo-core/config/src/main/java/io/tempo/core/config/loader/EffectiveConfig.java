@@ -55,4 +55,9 @@ public final class EffectiveConfig {
     private static Section limits(Section of) {
         return of.section("overrides").section("defaults");
     }
+
+    /** The value of a key of the type string, also of one that has no effect. */
+    public String text(String path) {
+        return (String) values.at(path);
+    }
 }

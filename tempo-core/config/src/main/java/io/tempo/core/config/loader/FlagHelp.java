@@ -21,13 +21,22 @@ final class FlagHelp {
               -config.verify                  check the configuration and exit
               -target=all                     the component to run, one of
                     TARGETS
+              -server.http-listen-address=localhost
+                                              the address of the web UI and the API; with a file, all interfaces
               -server.http-listen-port=3200   the port of the web UI and the API
+              -server.grpc-listen-address=localhost
               -server.grpc-listen-port=9095   the port of gRPC queries and of other components
               -distributor.receivers.otlp.http.endpoint=localhost:4318
               -distributor.receivers.otlp.grpc.endpoint=localhost:4317
                                               the addresses that receive spans
               -storage.trace.local.path=DIR   the folder for blocks (./tempo-data/blocks)
               -live-store.wal.path=DIR        the folder for recent spans (./tempo-data/live-store/traces)
+              -backend-worker.compaction.block-retention=14d
+                                              how long traces are kept
+              -backend-worker.compaction.max-bytes=SIZE
+                                              delete the oldest blocks when all take more, such as 5GiB
+              -auth.tokens-file=FILE          require the tokens in this file; see tempo token create
+              -server.allowed-hosts=NAME,NAME the host names under which a proxy shows the server
               -log.level=info                 debug, info, warn or error
               -health                         check whether a running server is ready, and exit
               -health.url=http://localhost:3200/ready

@@ -44,6 +44,11 @@ public record LoadedConfig(
         HEALTH
     }
 
+    /** One line for each default in force that would be another without a configuration file. */
+    public List<String> defaultsChangedByFile() {
+        return zeroConfig ? List.of() : Profile.changedByFile(positions.keySet());
+    }
+
     /**
      * Adds the position in the file to a component's message about its configuration.
      *

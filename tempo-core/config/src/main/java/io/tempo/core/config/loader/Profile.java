@@ -1,10 +1,14 @@
 package io.tempo.core.config.loader;
 
+import io.tempo.core.config.schema.Rendering;
+import io.tempo.core.config.schema.Schema;
 import io.tempo.core.config.schema.SchemaNode;
 import io.tempo.core.config.schema.Section;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Defaults that follow from what was written.
@@ -50,6 +54,20 @@ public final class Profile {
     /** A prompt that fills the context of a language model. */
     private static final long LARGE_ATTRIBUTE_BYTES = 4_000_000;
 
+    private static final List<Map.Entry<String, Object>> WITHOUT_FILE =
+            List.of(
+                    Map.entry("server.http_listen_address", "localhost"),
+                    Map.entry("server.grpc_listen_address", "localhost"),
+                    Map.entry("distributor.exceptions_from_logs", true),
+                    Map.entry("distributor.max_attribute_bytes", LARGE_ATTRIBUTE_BYTES),
+                    Map.entry("overrides.defaults.ingestion.rate_limit_bytes", UNLIMITED_RATE),
+                    Map.entry("overrides.defaults.ingestion.burst_size_bytes", UNLIMITED_RATE),
+                    Map.entry("overrides.defaults.ingestion.max_traces_per_user", 0L),
+                    Map.entry("overrides.defaults.global.max_bytes_per_trace", LARGE_TRACE_BYTES),
+                    Map.entry(
+                            "overrides.defaults.metrics_generator.processors",
+                            List.of("service-graphs", "span-metrics")));
+
     private final Section values;
     private final Section defaults;
 
@@ -62,19 +80,22 @@ public final class Profile {
         new Profile(values, defaults).apply(file);
     }
 
+    /** One line for each key that is not among the written ones, and whose default a file changes. */
+    static List<String> changedByFile(Set<String> written) {
+        List<String> lines = new ArrayList<>();
+        for (Map.Entry<String, Object> without : WITHOUT_FILE) {
+            String key = without.getKey();
+            if (!written.contains(key)) {
+                String with = key.endsWith("_address") ? "all interfaces" : Rendering.defaultOf(Schema.leafAt(key));
+                lines.add("%s: %s instead of %s".formatted(key, with.isEmpty() ? "none" : with, without.getValue()));
+            }
+        }
+        return lines;
+    }
+
     private void apply(boolean file) {
         if (!file) {
-            set("server.http_listen_address", "localhost");
-            set("server.grpc_listen_address", "localhost");
-            set("overrides.defaults.ingestion.rate_limit_bytes", UNLIMITED_RATE);
-            set("overrides.defaults.ingestion.burst_size_bytes", UNLIMITED_RATE);
-            set("overrides.defaults.ingestion.max_traces_per_user", 0L);
-            set("overrides.defaults.global.max_bytes_per_trace", LARGE_TRACE_BYTES);
-            set("distributor.max_attribute_bytes", LARGE_ATTRIBUTE_BYTES);
-            set("distributor.exceptions_from_logs", true);
-            set(
-                    "overrides.defaults.metrics_generator.processors",
-                    List.of("service-graphs", "span-metrics"));
+            WITHOUT_FILE.forEach(entry -> set(entry.getKey(), entry.getValue()));
         }
         if (((String) values.at("storage.trace.backend")).isEmpty()) {
             setIfEmpty("storage.trace.backend", "local");

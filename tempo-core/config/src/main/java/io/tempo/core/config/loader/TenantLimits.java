@@ -70,8 +70,22 @@ public record TenantLimits(
                         expandEnvironment
                                 ? Environment.expand(source, text, System.getenv())
                                 : ExpandedText.of(text));
+        try {
+            return of(root, config, List.of());
+        } catch (ConfigException invalid) {
+            // The conversion of a main file of Tempo 2 sets that key.
+            if (!config.enableLegacyOverrides() || !(root.get("overrides") instanceof YamlNode.Mapping tenants)) {
+                throw invalid;
+            }
+            var converted = ConfigMigration.convertTenants(root, tenants).orElseThrow(() -> invalid);
+            return of(converted.root(), config, converted.notes());
+        }
+    }
+
+    private static TenantLimits of(YamlNode.Mapping root, OverridesConfig config, List<String> notes) {
         List<ConfigProblem> problems = new ArrayList<>();
         List<ConfigProblem> warnings = new ArrayList<>();
+        notes.forEach(note -> warnings.add(new ConfigProblem(root.position(), "", note)));
         Map<String, Section> byTenant = new LinkedHashMap<>();
         StringBuilder yaml = new StringBuilder();
         for (YamlNode.Entry entry : root.entries()) {

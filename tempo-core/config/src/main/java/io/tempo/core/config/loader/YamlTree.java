@@ -112,6 +112,26 @@ final class YamlTree {
         return owner instanceof YamlTree tree ? tree.entries.remove(path.substring(dot + 1)) : null;
     }
 
+    /** The document as it was parsed, with the edits. What was added has this position. */
+    YamlNode.Mapping toNode(Position added) {
+        List<YamlNode.Entry> nodes = new ArrayList<>();
+        entries.forEach(
+                (key, value) -> {
+                    Position at = value instanceof YamlNode.Scalar moved && moved.position().line() > 0 ? moved.position() : added;
+                    at = positions.getOrDefault(key, at);
+                    nodes.add(new YamlNode.Entry(at, key, node(value, at)));
+                });
+        return new YamlNode.Mapping(added, List.copyOf(nodes));
+    }
+
+    private static YamlNode node(Object value, Position at) {
+        return switch (value) {
+            case YamlTree tree -> tree.toNode(at);
+            case List<?> items -> new YamlNode.Sequence(at, items.stream().map(item -> node(item, at)).toList());
+            default -> (YamlNode) value;
+        };
+    }
+
     /** The document in block style. */
     @Override
     public String toString() {

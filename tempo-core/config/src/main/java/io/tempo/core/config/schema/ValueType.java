@@ -11,7 +11,7 @@ public enum ValueType {
     STRING("text"),
     SECRET("text"),
     /** Go syntax, or a bare number of nanoseconds; a {@code Duration}. */
-    DURATION("a duration such as 30s or 1h30m"),
+    DURATION("a duration such as 30s, 1h30m or 7d"),
     /** Prometheus syntax; a {@code Duration}. */
     PROMDURATION("a duration such as 30s, 12h or 14d"),
     /** A {@code Long}. */

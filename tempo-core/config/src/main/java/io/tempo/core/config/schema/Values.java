@@ -193,7 +193,7 @@ public final class Values {
         if (node instanceof YamlNode.Scalar s && s.plain() && isInteger(s.text())) {
             return Duration.ofNanos(integer(type, node));
         }
-        return (Duration) parsed(type, node, GoDuration::parse);
+        return (Duration) parsed(type, node, GoDuration::parseWithDays);
     }
 
     private static Instant time(ValueType type, YamlNode node) {

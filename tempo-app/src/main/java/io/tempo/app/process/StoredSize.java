@@ -1,0 +1,45 @@
+package io.tempo.app.process;
+
+import io.tempo.app.ui.Settings;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.blocks.BlockList;
+
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.ToLongFunction;
+
+/** What the <i>Status</i> page says about the stored blocks. Thread-safe. */
+final class StoredSize {
+
+    private final Shell shell;
+    private final BlockList blocks;
+
+    /** A meta has only the size of the Parquet file. */
+    private volatile ToLongFunction<BlockMeta> bytes = BlockMeta::size;
+
+    StoredSize(Shell shell, BlockList blocks) {
+        this.shell = shell;
+        this.blocks = blocks;
+    }
+
+    /** Uses the sizes that a scheduler in this process holds against the limits. */
+    void measureWith(ToLongFunction<BlockMeta> measured) {
+        bytes = measured;
+    }
+
+    Settings.Stored of(TenantId tenant) {
+        List<BlockMeta> live = blocks.blocks(tenant).live();
+        long own = shell.tenants().compactionPolicy(tenant).retention().maxBytes();
+        long common = shell.config().backendWorker().compaction().maxBytes();
+        boolean isCommon = common > 0 && (own == 0 || common < own);
+        boolean ofAll = isCommon && shell.config().multitenancyEnabled();
+        Collection<TenantId> counted = ofAll ? blocks.tenants() : List.of(tenant);
+        return new Settings.Stored(
+                counted.stream().flatMap(t -> blocks.blocks(t).live().stream()).mapToLong(bytes).sum(),
+                isCommon ? common : own,
+                ofAll,
+                live.stream().map(BlockMeta::startTime).min(Comparator.naturalOrder()));
+    }
+}
