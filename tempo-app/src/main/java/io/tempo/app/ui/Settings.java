@@ -10,7 +10,7 @@ import io.tempo.core.config.StorageBackend;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.UiConfig;
 import io.tempo.core.model.TenantId;
-import io.tempo.querier.api.QueryLimits;
+import io.tempo.querier.api.request.QueryLimits;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,14 +32,18 @@ public final class Settings {
      * @param ofAllTenants whether the size and the limit are those of all tenants together
      * @param oldest the start of its oldest block
      */
-    public record Stored(long bytes, long maxBytes, boolean ofAllTenants, Optional<Instant> oldest) {}
+    public record Stored(
+            long bytes, long maxBytes, boolean ofAllTenants, Optional<Instant> oldest) {}
 
     /**
      * Settings of a server.
      *
      * @param limits a tenant's current query limits
      */
-    public Settings(Config config, Function<TenantId, QueryLimits> limits, Function<TenantId, Stored> stored) {
+    public Settings(
+            Config config,
+            Function<TenantId, QueryLimits> limits,
+            Function<TenantId, Stored> stored) {
         this.stored = stored;
         this.config = config;
         this.limits = limits;
@@ -75,7 +79,11 @@ public final class Settings {
         config.distributor()
                 .receivers()
                 .otlpHttp()
-                .filter(http -> http.server().endpoint().matches("(localhost|127\\.[\\d.]+|\\[::1]):\\d+"))
+                .filter(
+                        http ->
+                                http.server()
+                                        .endpoint()
+                                        .matches("(localhost|127\\.[\\d.]+|\\[::1]):\\d+"))
                 .ifPresent(_ -> json.put("otlpHttpIsLocal", true));
         if (config.auth().filter(AuthConfig::requiresTokens).isPresent()) {
             json.put("needsToken", true);
@@ -83,7 +91,9 @@ public final class Settings {
         if (withStored) {
             Stored blocks = stored.apply(tenant);
             ObjectNode node = json.putObject("stored");
-            node.put("bytes", blocks.bytes).put("maxBytes", blocks.maxBytes).put("ofAllTenants", blocks.ofAllTenants);
+            node.put("bytes", blocks.bytes)
+                    .put("maxBytes", blocks.maxBytes)
+                    .put("ofAllTenants", blocks.ofAllTenants);
             blocks.oldest.ifPresent(oldest -> node.put("oldest", oldest.toString()));
         }
         if (config.target() == Target.ALL) {

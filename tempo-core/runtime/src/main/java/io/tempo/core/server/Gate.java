@@ -18,7 +18,7 @@ import io.tempo.core.auth.AuthenticationException;
 import io.tempo.core.auth.Authenticator;
 import io.tempo.core.auth.Identity;
 import io.tempo.core.auth.InternalToken;
-import io.tempo.core.tasks.Warnings;
+import io.tempo.core.tasks.RateLimitedLogger;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -62,7 +62,7 @@ public final class Gate implements DecoratingHttpServiceFunction {
     public record RefusedSenders(long requests, Instant last, String reason) {}
 
     private final AtomicReference<RefusedSenders> refusedSenders = new AtomicReference<>();
-    private final Warnings warnings = new Warnings(Gate.class);
+    private final RateLimitedLogger warnings = new RateLimitedLogger(Gate.class);
     private final Rules rules;
     private final RequestOrigins origins;
     private final MeterRegistry metrics;
@@ -127,7 +127,10 @@ public final class Gate implements DecoratingHttpServiceFunction {
             if (ctx.sessionProtocol().isMultiplex() || origins.isLocalName(host, listenHost)) {
                 return next.serve(ctx, request);
             }
-            warnings.warn("host", "refused a request for a host name that is not local; behind a proxy, add its name to server.allowed_hosts");
+            warnings.warn(
+                    "host",
+                    "refused a request for a host name that is not local; behind a proxy, add its"
+                        + " name to server.allowed_hosts");
             return refuse(
                     request,
                     "host",
@@ -264,7 +267,10 @@ public final class Gate implements DecoratingHttpServiceFunction {
 
     /** A browser that is not signed in is refused all the time, so only senders are logged. */
     private HttpResponse refuseToken(
-            Access access, ServiceRequestContext ctx, HttpRequest request, RequestException refusal) {
+            Access access,
+            ServiceRequestContext ctx,
+            HttpRequest request,
+            RequestException refusal) {
         if (access == Access.WRITE) {
             warnings.warn(
                     "token",
@@ -279,7 +285,11 @@ public final class Gate implements DecoratingHttpServiceFunction {
     private void countSender(Access access, RequestException refusal) {
         if (access == Access.WRITE) {
             refusedSenders.updateAndGet(
-                    before -> new RefusedSenders(before == null ? 1 : before.requests + 1, Instant.now(), refusal.getMessage()));
+                    before ->
+                            new RefusedSenders(
+                                    before == null ? 1 : before.requests + 1,
+                                    Instant.now(),
+                                    refusal.getMessage()));
         }
     }
 
