@@ -69,6 +69,7 @@ final class Server {
         process.addresses().forEach(print);
         process.dataLocation().filter(_ -> companion.keepsData()).ifPresent(print);
         printChangedDefaults(loaded, print);
+        process.keepLibraries();
         companion.started(process);
         process.failure().join();
         return 1;

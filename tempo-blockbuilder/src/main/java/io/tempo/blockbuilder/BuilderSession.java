@@ -1,6 +1,7 @@
 package io.tempo.blockbuilder;
 
 import com.google.common.base.Throwables;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.ingest.kafka.BlocksKnown;
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.PartitionLag;
@@ -265,7 +266,7 @@ final class BuilderSession implements AutoCloseable {
             postpone(partition, e);
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
             if (Thread.interrupted()) {
-                throw new InterruptedException(e.getMessage());
+                throw new InterruptedException(FileFailure.describe(e));
             }
             postpone(partition, e);
         }
@@ -298,9 +299,9 @@ final class BuilderSession implements AutoCloseable {
                     .formatted(
                             size.maxBytes() >> 20,
                             Runtime.getRuntime().maxMemory() >> 20,
-                            e.getMessage());
+                            FileFailure.describe(e));
         }
-        return e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
+        return FileFailure.describe(e);
     }
 
     // ---- sections ----

@@ -1,5 +1,6 @@
 package io.tempo.livestore;
 
+import io.tempo.core.files.FileFailure;
 import io.tempo.livestore.wal.WalFile;
 
 import org.slf4j.Logger;
@@ -73,7 +74,7 @@ final class FinishedLogs {
                 } catch (IOException e) {
                     LOG.warn(
                             "Cannot delete the write-ahead log of a finished block: {}",
-                            e.getMessage());
+                            FileFailure.describe(e));
                 }
             }
         }

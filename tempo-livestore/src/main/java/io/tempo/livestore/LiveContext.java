@@ -8,4 +8,10 @@ record LiveContext(
         TenantPolicy policy,
         Clock clock,
         LiveStoreMetrics metrics,
-        LiveMemory memory) {}
+        LiveMemory memory,
+        WriteProblems problems) {
+
+    LiveContext(LiveStoreSettings settings, TenantPolicy policy, Clock clock, LiveStoreMetrics metrics, LiveMemory memory) {
+        this(settings, policy, clock, metrics, memory, new WriteProblems());
+    }
+}

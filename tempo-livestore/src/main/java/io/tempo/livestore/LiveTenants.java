@@ -43,6 +43,17 @@ final class LiveTenants {
         return tenants.computeIfAbsent(id, t -> new LiveTenant(context, t, logs.apply(t)));
     }
 
+    /** Gives a tenant a block, while {@link #discardEmpty} cannot forget it. */
+    LiveTenant add(TenantId id, LocalBlock block) {
+        return tenants.compute(
+                id,
+                (_, known) -> {
+                    LiveTenant tenant = known == null ? new LiveTenant(context, id, logs.apply(id)) : known;
+                    tenant.blocks().add(block);
+                    return tenant;
+                });
+    }
+
     /** A tenant, if it has recent data. */
     Optional<LiveTenant> find(TenantId id) {
         return Optional.ofNullable(tenants.get(id));

@@ -6,7 +6,7 @@ import io.tempo.core.block.BlockWriter;
 import io.tempo.core.block.DedicatedColumn;
 import io.tempo.core.block.DedicatedColumnChoice;
 import io.tempo.core.block.SortedTraces;
-import io.tempo.core.columns.TraceLayout;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
@@ -106,19 +106,30 @@ final class LocalBlocks implements AutoCloseable {
             boolean indexed,
             Instant now)
             throws IOException {
-        try (BlockWriter block = store.create(spec(settings, policy, tenant, segment, choice))) {
-            block.add(new SortedTraces(segment.columns(), TraceLayout.of(segment.columns())));
+        return write(tenant, spec(settings, policy, tenant, segment, choice), segment.log, block -> block.add(SortedTraces.of(segment.columns())), indexed, now);
+    }
+
+    /** Adds the traces of a block. */
+    interface Content {
+        void addTo(BlockWriter block) throws IOException;
+    }
+
+    /** Likewise, for traces that need not be in memory all at once. */
+    LocalBlock write(TenantId tenant, BlockSpec spec, SegmentLog log, Content content, boolean indexed, Instant now)
+            throws IOException {
+        try (BlockWriter block = store.create(spec)) {
+            content.addTo(block);
             BlockMeta meta = block.finish();
             if (indexed) {
                 index(meta);
             }
             block.publish();
-            LocalBlock written = new LocalBlock(store, meta, now, segment.log);
+            LocalBlock written = new LocalBlock(store, meta, now, log);
             written.lacksIndex = !indexed && IndexStore.isIndexedEarly(meta);
             return written;
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
             try {
-                delete(tenant, segment.blockId);
+                delete(tenant, spec.blockId());
             } catch (IOException left) {
                 e.addSuppressed(left);
             }
@@ -185,6 +196,30 @@ final class LocalBlocks implements AutoCloseable {
         }
     }
 
+    /** Whether a block's files are certainly missing. */
+    boolean isGone(LocalBlock block) {
+        try {
+            return !store.has(new TenantId(block.meta().tenantId()), block.blockId(), BlockStore.DATA);
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Releases the blocks whose files were deleted, which could be neither read nor copied. */
+    void releaseGone(LiveTenant tenant, Instant now) {
+        for (LocalBlock block : tenant.blocks().all()) {
+            if (isGone(block)) {
+                tenant.blocks().letGo(block, now);
+                if (!tenant.blocks().isCopied(block)) {
+                    LOG.error(
+                            "{} was deleted before it was stored: {} traces are lost",
+                            folder(tenant.id(), block.blockId()),
+                            block.meta().totalObjects());
+                }
+            }
+        }
+    }
+
     /** Deletes a block's files. */
     void delete(TenantId tenant, UUID block) throws IOException {
         store.delete(tenant, block);
@@ -195,7 +230,7 @@ final class LocalBlocks implements AutoCloseable {
         try {
             deleteUnused(tenant, now.minus(settings.blockReclaimGrace()), now);
         } catch (IOException e) {
-            LOG.warn("Cannot delete a local block, will retry: {}", e.getMessage());
+            LOG.warn("Cannot delete a local block, will retry: {}", FileFailure.describe(e));
         }
     }
 

@@ -10,6 +10,7 @@ import io.tempo.core.block.BlockWriter;
 import io.tempo.core.block.DedicatedColumnChoice;
 import io.tempo.core.block.SortedTraces;
 import io.tempo.core.columns.TraceLayout;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.files.FileTrees;
 import io.tempo.core.json.Json;
 import io.tempo.core.model.TenantId;
@@ -189,7 +190,7 @@ final class LogTakeover {
         } catch (IOException e) {
             throw new IOException(
                     "%s. To give up the spans that cannot be recovered, create the empty object %s"
-                            .formatted(e.getMessage(), log.abandonKey()),
+                            .formatted(FileFailure.describe(e), log.abandonKey()),
                     e);
         }
     }
@@ -238,9 +239,9 @@ final class LogTakeover {
     /** Fails the attempt, unless an operator has abandoned the log. */
     private void giveUp(String what, Throwable failure) throws IOException {
         if (!abandoned) {
-            throw new IOException(what + ": " + failure.getMessage(), failure);
+            throw new IOException(what + ": " + FileFailure.describe(failure), failure);
         }
-        LOG.warn("giving up {}: {}", what, failure.getMessage());
+        LOG.warn("giving up {}: {}", what, FileFailure.describe(failure));
         lost.add(what);
     }
 
@@ -314,7 +315,7 @@ final class LogTakeover {
                         "the log has a record of unknown type %d; upgrade this instance"
                                 .formatted(record.type()));
             }
-            Replay.append(segment, parsed, scan(record), elsewhere);
+            Replay.append(segment, parsed, scan(record), trace -> !elsewhere.contains(trace));
             long bytes = segment.memoryBytes();
             memory.add(bytes - segment.accountedBytes);
             segment.accountedBytes = bytes;
@@ -379,7 +380,7 @@ final class LogTakeover {
         try {
             return OtlpScanner.scan(body.array(), body.arrayOffset(), body.remaining());
         } catch (OtlpException e) {
-            throw new IOException("the log has an unreadable request: " + e.getMessage(), e);
+            throw new IOException("the log has an unreadable request: " + FileFailure.describe(e), e);
         }
     }
 

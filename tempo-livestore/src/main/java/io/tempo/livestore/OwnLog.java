@@ -1,5 +1,6 @@
 package io.tempo.livestore;
 
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.ingest.RequestPart;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
@@ -108,7 +109,7 @@ final class OwnLog implements SegmentLog {
             sync();
             requestFiles.write(tenant, blockId, requests);
         } catch (IOException e) {
-            LOG.warn("Not listing the requests of block {}: {}", blockId, e.getMessage());
+            LOG.warn("Not listing the requests of block {}: {}", blockId, FileFailure.describe(e));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.tempo.livestore;
 
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockList;
 
@@ -150,7 +151,7 @@ final class Recovery {
                                         + " its log: {}",
                                 found.blockId(),
                                 tenant,
-                                e.getMessage());
+                                FileFailure.describe(e));
                         blocks.delete(tenant, found.blockId());
                     } else {
                         Path aside = blocks.setAside(tenant, found.blockId());
@@ -159,7 +160,7 @@ final class Recovery {
                                 found.blockId(),
                                 tenant,
                                 aside,
-                                e.getMessage());
+                                FileFailure.describe(e));
                     }
                 }
             }
@@ -215,7 +216,7 @@ final class Recovery {
                 waitingByTenant.compute(log.tenant(), (_, files) -> files == 1 ? null : files - 1);
                 whenReplayed.accept(tenant);
             } catch (IOException e) {
-                LOG.error("Cannot read {}, will retry: {}", log.path(), e.getMessage());
+                LOG.error("Cannot read {}, will retry: {}", log.path(), FileFailure.describe(e));
                 waitingLogs.addLast(waitingLogs.removeFirst());
                 failed = true;
             }
@@ -229,17 +230,30 @@ final class Recovery {
     }
 
     private LiveTenant replay(Replay.LogFile log) throws IOException {
-        Segment segment = replay.read(log);
         if (log.lossy()) {
             Replay.keepDamaged(log);
+        }
+        if (!restoreSegment(log)) {
+            LOG.info("{} is too large for this heap, and is read in several passes", log.path());
+            replayedSpans += new OversizedLog(context, replay, log).complete(blocks, tenants);
+        }
+        finishedLogs.replayed(log.blockId());
+        replayedFiles++;
+        return tenants.get(log.tenant());
+    }
+
+    /** Returns false if the log has much more than a segment that was written with this heap. */
+    private boolean restoreSegment(Replay.LogFile log) throws IOException {
+        long maxBytes = context.memory().limit() / 2;
+        Segment segment = replay.read(log, _ -> true, maxBytes);
+        if (segment.memoryBytes() > maxBytes) {
+            return false;
         }
         LiveTenant tenant;
         do {
             tenant = tenants.get(log.tenant());
         } while (!tenant.restore(segment));
-        finishedLogs.replayed(segment.blockId);
-        replayedFiles++;
         replayedSpans += segment.columns().spanCount;
-        return tenant;
+        return true;
     }
 }

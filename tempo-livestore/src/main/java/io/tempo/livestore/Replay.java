@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -139,8 +140,12 @@ final class Replay {
         return List.copyOf(files);
     }
 
-    /** Makes a segment of a file; it may turn out to be empty. */
-    Segment read(LogFile file) throws IOException {
+    /**
+     * Makes a segment of some traces of a file; it may turn out to be empty.
+     *
+     * @param maxBytes reading ends early once the segment takes more memory than this
+     */
+    Segment read(LogFile file, Predicate<TraceId> wanted, long maxBytes) throws IOException {
         Segment segment =
                 new Segment(
                         file.blockId(),
@@ -149,14 +154,14 @@ final class Replay {
         segment.carriedFrom.addAll(file.carriedFrom());
         Set<TraceId> elsewhere = carriedOut.getOrDefault(file.blockId(), Set.of());
         try (WalReader reader = new WalReader(file.path(), file.name())) {
-            for (WalRecord r = reader.next(t -> true); r != null; r = reader.next(t -> true)) {
-                append(file.path(), segment, r, elsewhere);
+            for (WalRecord r = reader.next(t -> true); r != null && segment.memoryBytes() <= maxBytes; r = reader.next(t -> true)) {
+                append(file.path(), segment, r, id -> wanted.test(id) && !elsewhere.contains(id));
             }
         }
         return segment;
     }
 
-    private void append(Path path, Segment segment, WalRecord record, Set<TraceId> elsewhere) {
+    private void append(Path path, Segment segment, WalRecord record, Predicate<TraceId> wanted) {
         SegmentRecord parsed = SegmentRecord.parse(record.type(), record.details());
         if (parsed == null) {
             LOG.error(
@@ -170,7 +175,7 @@ final class Replay {
         if (batch == null) {
             return;
         }
-        append(segment, parsed, batch, elsewhere);
+        append(segment, parsed, batch, wanted);
         if (parsed instanceof SegmentRecord.Pushed pushed) {
             SegmentRecord.part(pushed, record.body())
                     .ifPresent(part -> segment.log.inColumns(() -> part, pushed.arrivalMillis()));
@@ -192,13 +197,13 @@ final class Replay {
     /**
      * Appends the spans of a record to a segment.
      *
-     * @param elsewhere traces that were carried over to another segment, and are left out
+     * @param wanted the spans of other traces are left out
      */
     static void append(
-            Segment segment, SegmentRecord parsed, SpanBatch batch, Set<TraceId> elsewhere) {
+            Segment segment, SegmentRecord parsed, SpanBatch batch, Predicate<TraceId> wanted) {
         switch (parsed) {
             case SegmentRecord.Pushed p -> {
-                int[] spans = kept(batch, p.refusedSpans(), elsewhere);
+                int[] spans = kept(batch, p.refusedSpans(), wanted);
                 segment.append(
                         batch,
                         spans,
@@ -207,7 +212,7 @@ final class Replay {
                         p.arrivalMillis());
             }
             case SegmentRecord.Carried c -> {
-                int[] spans = kept(batch, new int[0], elsewhere);
+                int[] spans = kept(batch, new int[0], wanted);
                 segment.append(
                         batch,
                         spans,
@@ -218,10 +223,10 @@ final class Replay {
         }
     }
 
-    private static int[] kept(SpanBatch batch, int[] refused, Set<TraceId> elsewhere) {
+    private static int[] kept(SpanBatch batch, int[] refused, Predicate<TraceId> wanted) {
         return IntStream.range(0, batch.spanCount())
                 .filter(span -> Arrays.binarySearch(refused, span) < 0)
-                .filter(span -> elsewhere.isEmpty() || !elsewhere.contains(batch.traceId(span)))
+                .filter(span -> wanted.test(batch.traceId(span)))
                 .toArray();
     }
 

@@ -1,5 +1,7 @@
 package io.tempo.livestore;
 
+import io.tempo.core.files.FileFailure;
+
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -120,6 +122,7 @@ final class SegmentCompleter {
         context.memory().addWriting(writerBytes);
         try {
             LocalBlock block = complete(tenant, segment);
+            context.problems().succeeded(WriteProblems.Step.BLOCK);
             metrics.blocksCompleted.increment();
             metrics.completionDuration.record(System.nanoTime() - start, TimeUnit.NANOSECONDS);
             LOG.debug(
@@ -131,6 +134,7 @@ final class SegmentCompleter {
                 return false;
             }
             metrics.failedCompletions.increment();
+            context.problems().failed(WriteProblems.Step.BLOCK, e);
             Duration wait = segment.retry.postpone(context.clock().instant());
             LOG.error(
                     "Cannot write block {} of tenant {}, will retry in {} s; its spans are safe"
@@ -138,7 +142,7 @@ final class SegmentCompleter {
                     segment.blockId,
                     tenant.id(),
                     wait.toSeconds(),
-                    e.getMessage(),
+                    FileFailure.describe(e),
                     // Failures of disks need no stack trace.
                     e instanceof IOException ? null : e);
             return false;

@@ -3,16 +3,15 @@ package io.tempo.app.process;
 import io.micrometer.core.instrument.Gauge;
 import io.tempo.core.config.StorageBackend;
 import io.tempo.core.config.StorageConfig;
+import io.tempo.core.files.FileTrees;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.tasks.PeriodicTask;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** Reports a disk that fills up, and blocks that a change of backend has left on it. */
 final class DiskWatch {
@@ -76,20 +75,15 @@ final class DiskWatch {
     }
 
     private static void checkNoBlocks(Path folder) throws IOException {
-        if (folder.toString().isEmpty() || !Files.isDirectory(folder)) {
-            return;
-        }
-        try (Stream<Path> metas =
-                Files.find(folder, 3, (file, _) -> file.endsWith(BlockStore.META))) {
-            if (metas.findAny().isPresent()) {
-                throw new IOException(
-                        folder
-                                + " has blocks that queries do not read, since"
-                                + " storage.trace.backend is a bucket; move the tenants' folders"
-                                + " into the bucket, or delete them");
-            }
-        } catch (UncheckedIOException e) {
-            throw e.getCause();
+        if (!folder.toString().isEmpty()
+                && FileTrees.children(folder)
+                        .flatMap(FileTrees::children)
+                        .anyMatch(block -> Files.exists(block.resolve(BlockStore.META)))) {
+            throw new IOException(
+                    folder
+                            + " has blocks that queries do not read, since"
+                            + " storage.trace.backend is a bucket; move the tenants' folders"
+                            + " into the bucket, or delete them");
         }
     }
 }

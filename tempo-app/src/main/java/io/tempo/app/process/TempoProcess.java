@@ -78,8 +78,7 @@ public final class TempoProcess implements AutoCloseable {
         Composition composition = Composition.of(loaded.config().target());
         Shell shell = null;
         try {
-            Path data = loaded.config().liveStore().wal().path().toAbsolutePath();
-            NativeLibraries.load(data.resolveSibling(".libraries"));
+            NativeLibraries.load(libraries(loaded.config()));
             shell = new Shell(loaded);
             OverridesPart.add(shell, loaded.effective().defaultLimits());
             composition.start(shell);
@@ -89,6 +88,17 @@ public final class TempoProcess implements AutoCloseable {
                 shell.close();
             }
             throw StartException.of(loaded, e);
+        }
+    }
+
+    private static Path libraries(Config config) {
+        return config.liveStore().wal().path().toAbsolutePath().resolveSibling(".libraries");
+    }
+
+    /** Lets a monolithic server start again when its blocks have filled the disk. */
+    public void keepLibraries() {
+        if (shell.config().target() == Target.ALL) {
+            NativeLibraries.keepCopy(libraries(shell.config()));
         }
     }
 

@@ -2,12 +2,11 @@ package io.tempo.app.process;
 
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.LoadedConfig;
+import io.tempo.core.files.FileTrees;
 
-import java.io.File;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** Finds spans that Tempo 2 has left in its write-ahead log, which this server does not read. */
 final class TempoTwoLog {
@@ -27,16 +26,16 @@ final class TempoTwoLog {
         Config config = loaded.config();
         Path folder = Path.of(loaded.effective().text("storage.trace.wal.path"));
         long open =
-                children(folder.toFile())
-                        .filter(block -> block.getName().matches(BLOCK))
-                        .filter(block -> hasSpans(block) || children(block).anyMatch(TempoTwoLog::hasSpans))
+                FileTrees.children(folder)
+                        .filter(block -> block.getFileName().toString().matches(BLOCK))
+                        .filter(block -> hasSpans(block) || FileTrees.children(block).anyMatch(TempoTwoLog::hasSpans))
                         .count();
         // Our own complete blocks look the same.
         long complete =
-                folder.equals(config.liveStore().wal().path()) ? 0 : children(folder.resolve("blocks").toFile())
-                        .flatMap(TempoTwoLog::children)
-                        .filter(block -> new File(block, "meta.json").isFile())
-                        .filter(block -> !new File(block, "flushed").exists())
+                folder.equals(config.liveStore().wal().path()) ? 0 : FileTrees.children(folder.resolve("blocks"))
+                        .flatMap(FileTrees::children)
+                        .filter(block -> Files.exists(block.resolve("meta.json")))
+                        .filter(block -> !Files.exists(block.resolve("flushed")))
                         .count();
         if (open + complete == 0) {
             return Optional.empty();
@@ -46,12 +45,7 @@ final class TempoTwoLog {
                         .formatted(folder, open + complete));
     }
 
-    private static boolean hasSpans(File file) {
-        return file.isFile() && file.length() > EMPTY_BYTES && !file.getName().equals("meta.json");
-    }
-
-    /** None if it is missing, unreadable or a file. */
-    private static Stream<File> children(File folder) {
-        return Stream.ofNullable(folder.listFiles()).flatMap(Arrays::stream);
+    private static boolean hasSpans(Path file) {
+        return Files.isRegularFile(file) && file.toFile().length() > EMPTY_BYTES && !file.endsWith("meta.json");
     }
 }

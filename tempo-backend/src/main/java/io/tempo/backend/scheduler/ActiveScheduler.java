@@ -24,6 +24,7 @@ import io.tempo.backend.scheduler.state.RunningJob;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -478,7 +479,7 @@ final class ActiveScheduler {
                             + " {}",
                     commit.job().tenant(),
                     commit.job().inputs().size(),
-                    e.getMessage());
+                    FileFailure.describe(e));
         }
     }
 

@@ -17,6 +17,7 @@ import io.tempo.backend.scheduler.state.FinishedJobs;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.PlainText;
@@ -187,7 +188,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         } catch (LeaseLostException e) {
             active = null;
             context.metrics().idle();
-            LOG.warn("lost the backend-scheduler lease, now on standby: {}", e.getMessage());
+            LOG.warn("lost the backend-scheduler lease, now on standby: {}", FileFailure.describe(e));
         }
     }
 
@@ -392,7 +393,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
                     + shared.currentHolder().orElse("none yet")
                     + "\n";
         } catch (IOException e) {
-            return "Cannot determine the active backend-scheduler: " + e.getMessage() + "\n";
+            return "Cannot determine the active backend-scheduler: " + FileFailure.describe(e) + "\n";
         }
     }
 
@@ -417,7 +418,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
             try {
                 local.deregister(state);
             } catch (IOException e) {
-                LOG.warn("the next redaction will wait for this process: {}", e.getMessage());
+                LOG.warn("the next redaction will wait for this process: {}", FileFailure.describe(e));
             }
         }
     }

@@ -6,6 +6,7 @@ import io.tempo.backend.job.JobKind;
 import io.tempo.backend.job.JobSource;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.BackoffConfig;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.memory.WorkBudget;
 import io.tempo.core.tasks.PeriodicTask;
 
@@ -162,7 +163,7 @@ public final class BackendWorker implements AutoCloseable {
         } catch (IOException e) {
             WorkerMetrics metrics = rewriter.metrics();
             (e instanceof ProtocolException ? metrics.badJobs : metrics.callRetries).increment();
-            String reason = String.valueOf(e.getMessage());
+            String reason = String.valueOf(FileFailure.describe(e));
             if (!reason.equals(problem)) {
                 LOG.warn("cannot get jobs from the backend-scheduler: {}", reason);
                 problem = reason;
@@ -243,7 +244,7 @@ public final class BackendWorker implements AutoCloseable {
                     LOG.warn(
                             "cannot report the result of job {}, giving up: {}",
                             job.id(),
-                            e.getMessage());
+                            FileFailure.describe(e));
                     return;
                 }
             }

@@ -6,6 +6,7 @@ import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.copies.TraceCopiesPart;
@@ -98,7 +99,7 @@ public final class BlockIndexer {
                     return new BlockJobResult.Indexed(made, "");
                 }
                 errors.increment();
-                problem = e instanceof IOException ? String.valueOf(e.getMessage()) : e.toString();
+                problem = e instanceof IOException ? String.valueOf(FileFailure.describe(e)) : e.toString();
                 LOG.debug("index job {} of tenant {} failed", job.id(), job.tenant(), e);
             }
         }
@@ -174,7 +175,7 @@ public final class BlockIndexer {
                     "Cannot find the split traces of block {}, queries that join them will be"
                             + " slower: {}",
                     block.blockId(),
-                    e.getMessage());
+                    FileFailure.describe(e));
         }
         return Optional.of(new TraceCopiesPart(split));
     }

@@ -21,6 +21,7 @@ import io.tempo.core.block.merge.DropFilter;
 import io.tempo.core.block.merge.OversizedTrace;
 import io.tempo.core.block.merge.SpanDropFilter;
 import io.tempo.core.config.BlockConfig;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
@@ -136,7 +137,7 @@ public final class BlockRewriter {
                     source = readsAll ? spools.register(new SpooledSource(source, pace)) : source;
                     inputs.add(BlockReader.open(input, source, cache));
                 } catch (IOException e) {
-                    return failure(e, new BlockJobResult.Damaged(input.blockId(), e.getMessage()));
+                    return failure(e, new BlockJobResult.Damaged(input.blockId(), FileFailure.describe(e)));
                 }
             }
             return switch (job.operation()) {
@@ -152,9 +153,9 @@ public final class BlockRewriter {
                         throw new IllegalArgumentException("an index job rewrites no block");
             };
         } catch (DamagedInputException e) {
-            return failure(e, new BlockJobResult.Damaged(e.block(), e.getMessage()));
+            return failure(e, new BlockJobResult.Damaged(e.block(), FileFailure.describe(e)));
         } catch (IOException e) {
-            return failure(e, new BlockJobResult.Failed(String.valueOf(e.getMessage())));
+            return failure(e, new BlockJobResult.Failed(String.valueOf(FileFailure.describe(e))));
         } catch (RuntimeException | OutOfMemoryError e) {
             LOG.error("job {} of tenant {} failed", job.id(), job.tenant(), e);
             return new BlockJobResult.Failed(e.toString());
@@ -241,7 +242,7 @@ public final class BlockRewriter {
                 found += count(input, filter);
             } catch (IOException e) {
                 return failure(
-                        e, new BlockJobResult.Damaged(input.meta().blockId(), e.getMessage()));
+                        e, new BlockJobResult.Damaged(input.meta().blockId(), FileFailure.describe(e)));
             }
         }
         return new BlockJobResult.Unchanged(found);
@@ -261,7 +262,7 @@ public final class BlockRewriter {
                         });
             } catch (IOException e) {
                 return failure(
-                        e, new BlockJobResult.Damaged(input.meta().blockId(), e.getMessage()));
+                        e, new BlockJobResult.Damaged(input.meta().blockId(), FileFailure.describe(e)));
             }
         }
         if (!found.isEmpty()) {
@@ -339,7 +340,7 @@ public final class BlockRewriter {
                     "cannot delete unfinished block {} of tenant {}: {}",
                     job.output(),
                     job.tenant(),
-                    e.getMessage());
+                    FileFailure.describe(e));
         }
     }
 }

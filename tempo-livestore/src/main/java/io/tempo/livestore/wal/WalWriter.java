@@ -1,5 +1,6 @@
 package io.tempo.livestore.wal;
 
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.DurableFiles;
 
@@ -59,7 +60,7 @@ public final class WalWriter implements AutoCloseable {
                 file.close();
             }
             Files.deleteIfExists(path);
-            throw new IOException("cannot write " + path + ": " + e.getMessage(), e);
+            throw new IOException("cannot write " + path + ": " + FileFailure.describe(e), e);
         }
         WalWriter writer = new WalWriter(path, WalFormat.marker(blockId), file);
         writer.end = header.length;
@@ -110,7 +111,7 @@ public final class WalWriter implements AutoCloseable {
             }
         } catch (IOException e) {
             forget(before);
-            throw new IOException("cannot write " + path + ": " + e.getMessage(), e);
+            throw new IOException("cannot write " + path + ": " + FileFailure.describe(e), e);
         }
         end = before + bodyAt + length;
         return end;
@@ -148,7 +149,7 @@ public final class WalWriter implements AutoCloseable {
                     nameSynced = true;
                 }
             } catch (IOException e) {
-                throw new IOException("cannot sync " + path + ": " + e.getMessage(), e);
+                throw new IOException("cannot sync " + path + ": " + FileFailure.describe(e), e);
             }
             synced = upTo;
         }

@@ -44,6 +44,7 @@ enum Event {
     LOSE_A_MERGED_BLOCK(1, model -> model.faults.loseAMergedBlock()),
     TAKE_SNAPSHOT_OF_DISK(2, Mode.MONOLITHIC, model -> model.faults.takeSnapshotOfDisk()),
     RESTORE_SNAPSHOT_OF_DISK(2, Mode.MONOLITHIC, model -> model.faults.restoreSnapshotOfDisk()),
+    DELETE_FOLDER_OF_LOG(0, Mode.MONOLITHIC, model -> model.faults.deleteFolderOfLog()),
     REBALANCE(3, Mode.MICROSERVICES, model -> model.faults.rebalance()),
     PAUSE_BLOCK_BUILDER(1, Mode.MICROSERVICES, model -> model.faults.pauseBlockBuilderInABlock()),
     PAUSE_SCHEDULER(1, Mode.MICROSERVICES, model -> model.faults.pauseScheduler()),

@@ -156,6 +156,15 @@ final class FaultEvents {
         }
     }
 
+    /** While the process runs. No block may wait for its upload, since that would be lost. */
+    void deleteFolderOfLog() {
+        model.runFor(Duration.ofMinutes(10));
+        model.senders.push();
+        model.deployment.processes().getFirst().machine().restore(new Machine.Snapshot(Map.of(), Map.of()));
+        model.senders.retryNoEarlierRequest();
+        model.runFor(Duration.ofMinutes(2));
+    }
+
     // ---- Kafka ----
 
     /** Traces that are under way at such a change may be evaluated in parts. */

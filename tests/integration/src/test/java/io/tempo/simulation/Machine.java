@@ -78,7 +78,7 @@ public final class Machine {
         return snapshot;
     }
 
-    /** Replaces the disk's content. No process may be running. */
+    /** Replaces the disk's content. A running process must be between two steps. */
     public void restore(Snapshot snapshot) {
         try {
             FileTrees.delete(disk);

@@ -5,6 +5,7 @@ import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.scheduler.state.BlockSizes;
 import io.tempo.backend.scheduler.state.Clocks;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.index.IndexCatalog;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
@@ -178,7 +179,7 @@ public final class IndexScheduler {
             LOG.warn(
                     "updating the index files of tenant {} failed, will retry: {}",
                     tenant,
-                    e.getMessage());
+                    FileFailure.describe(e));
         }
     }
 
@@ -218,7 +219,7 @@ public final class IndexScheduler {
         try {
             return of(tenant).erase(clean);
         } catch (IOException e) {
-            return Optional.of("deleting index files failed: " + e.getMessage());
+            return Optional.of("deleting index files failed: " + FileFailure.describe(e));
         }
     }
 

@@ -10,6 +10,7 @@ import io.tempo.backend.redaction.Redactions;
 import io.tempo.backend.scheduler.state.BlockListRefresh;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerStateJson;
+import io.tempo.core.files.FileFailure;
 
 import java.io.IOException;
 import java.time.Instant;
@@ -99,7 +100,7 @@ public final class LocalRedactions {
                 own.purged = obstacle == null;
             }
         } catch (IOException e) {
-            obstacle = String.valueOf(e.getMessage());
+            obstacle = String.valueOf(FileFailure.describe(e));
         }
         return new Report(own.storedAt != null, own.refreshed, own.purged, obstacle);
     }
@@ -184,7 +185,7 @@ public final class LocalRedactions {
                     report.stored(),
                     report.refreshed(),
                     report.purged(),
-                    String.valueOf(e.getMessage()));
+                    String.valueOf(FileFailure.describe(e)));
         }
         progress.get(redaction.id()).refreshed = rewritten;
         return new Report(report.stored(), rewritten, report.purged(), report.obstacle());

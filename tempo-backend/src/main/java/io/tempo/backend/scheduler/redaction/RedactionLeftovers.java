@@ -2,6 +2,7 @@ package io.tempo.backend.scheduler.redaction;
 
 import io.tempo.backend.scheduler.retention.BlockDeleter;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.retry.Backoff;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -84,7 +85,7 @@ final class RedactionLeftovers {
                                                         + " compaction_disabled"
                                                 : "are deleted after a day");
             } catch (IOException e) {
-                obstacle = "deleting a replaced block failed: " + e.getMessage();
+                obstacle = "deleting a replaced block failed: " + FileFailure.describe(e);
             }
         }
         return folders.isEmpty() ? Optional.empty() : Optional.of(obstacle);

@@ -8,6 +8,7 @@ import io.tempo.backend.scheduler.retention.OpenRedactions;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
 
 import org.slf4j.Logger;
@@ -120,7 +121,7 @@ public final class RedactionQueue implements OpenRedactions {
             try {
                 obstacle = advance(redaction).orElse(null);
             } catch (IOException e) {
-                obstacle = "a step failed, will retry: " + e.getMessage();
+                obstacle = "a step failed, will retry: " + FileFailure.describe(e);
             }
             showObstacle(redaction, obstacle);
         }
@@ -165,7 +166,7 @@ public final class RedactionQueue implements OpenRedactions {
         try {
             traces.checkQuery();
         } catch (IllegalArgumentException e) {
-            fail(redaction, "this version does not understand it: " + e.getMessage());
+            fail(redaction, "this version does not understand it: " + FileFailure.describe(e));
             return;
         }
         if (redaction.traces() != null) { // submitted by a version that kept them in the state

@@ -8,6 +8,7 @@ import io.tempo.backend.scheduler.state.RetentionState;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.CompactedBlock;
@@ -110,7 +111,7 @@ public final class Retention {
                 LOG.warn(
                         "retention of tenant {} failed, will retry: {}",
                         tenant.id(),
-                        e.getMessage());
+                        FileFailure.describe(e));
             }
         }
         if (deletes) {
@@ -140,7 +141,7 @@ public final class Retention {
                 LOG.warn(
                         "cannot read the sizes of the blocks of tenant {}: {}",
                         tenant,
-                        e.getMessage());
+                        FileFailure.describe(e));
             }
             tenants.add(
                     new RetentionPlan.Tenant(tenant, policy, blocks.live(), restorable, failed));
@@ -155,7 +156,7 @@ public final class Retention {
         } catch (IOException e) {
             context.metrics().retentionErrors.increment();
             LOG.warn(
-                    "restoring blocks of tenant {} failed, will retry: {}", tenant, e.getMessage());
+                    "restoring blocks of tenant {} failed, will retry: {}", tenant, FileFailure.describe(e));
         }
     }
 

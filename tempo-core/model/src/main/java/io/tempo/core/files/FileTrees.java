@@ -5,6 +5,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 
 /** Operations on a folder with all that is below it. */
 public final class FileTrees {
@@ -21,5 +22,10 @@ public final class FileTrees {
             }
         }
         Files.deleteIfExists(path);
+    }
+
+    /** The entries of a folder; none if it is missing, unreadable or a file. */
+    public static Stream<Path> children(Path folder) {
+        return Stream.ofNullable(folder.toFile().list()).flatMap(Stream::of).map(folder::resolve);
     }
 }

@@ -2,6 +2,7 @@ package io.tempo.core.tasks;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.files.FileFailure;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -114,7 +115,7 @@ public final class PeriodicTask implements AutoCloseable {
     private void failed(Throwable failure) {
         failures.increment();
         boolean expected = failure instanceof IOException && failure.getMessage() != null;
-        String reason = expected ? failure.getMessage() : failure.toString();
+        String reason = expected ? FileFailure.describe(failure) : failure.toString();
         if (reason.equals(problem)) {
             return;
         }

@@ -3,6 +3,8 @@ package io.tempo.core.files;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
@@ -35,5 +37,11 @@ class FileFailureTest {
                     .hasMessage(
                             "storage.trace.local.path: " + file + " is a file, expected a folder");
         }
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void userWithoutANameHasItsNumber() {
+        assertThat(FileFailure.user("?")).matches("\\d+");
     }
 }

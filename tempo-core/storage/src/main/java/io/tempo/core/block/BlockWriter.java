@@ -126,6 +126,11 @@ public final class BlockWriter implements AutoCloseable {
         last = traces.id(to - 1);
     }
 
+    /** Writes the traces that were added, so that their columns are no longer referenced. */
+    public void endRowGroup() throws IOException {
+        rowGroups.finish();
+    }
+
     /** A row group that is merged column by column. */
     @FunctionalInterface
     public interface MergedRows {

@@ -2,6 +2,8 @@ package io.tempo.core.storage;
 
 import com.google.common.base.Throwables;
 
+import io.tempo.core.files.FileFailure;
+
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
@@ -36,7 +38,7 @@ public final class Concurrently {
             forEach(items, most, work::accept);
         } catch (IOException e) {
             if (Thread.interrupted()) {
-                throw new InterruptedException(e.getMessage());
+                throw new InterruptedException(FileFailure.describe(e));
             }
             Throwables.throwIfUnchecked(e.getCause());
             throw new UncheckedIOException(e);

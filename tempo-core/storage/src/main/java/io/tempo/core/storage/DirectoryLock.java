@@ -3,16 +3,24 @@ package io.tempo.core.storage;
 import io.tempo.core.files.FileFailure;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Objects;
 import java.util.Optional;
 
 /** Keeps two processes from using the same directory. Released when the process ends. */
 public final class DirectoryLock implements AutoCloseable {
 
     private final ProcessLocks.Held lock;
+    private final Path file;
+    private final Object identity;
 
-    private DirectoryLock(ProcessLocks.Held lock) {
+    private DirectoryLock(ProcessLocks.Held lock, Path file) throws IOException {
         this.lock = lock;
+        this.file = file;
+        this.identity = identity(file);
     }
 
     /**
@@ -37,7 +45,21 @@ public final class DirectoryLock implements AutoCloseable {
                                         directory
                                                 + " is in use by another process: give each its"
                                                 + " own "
-                                                + key)));
+                                                + key)),
+                directory.resolve("lock"));
+    }
+
+    /** Whether its file has been deleted, so that it no longer keeps other processes out. */
+    public boolean isLost() {
+        try {
+            return !Objects.equals(identity, identity(file));
+        } catch (IOException e) {
+            return e instanceof NoSuchFileException;
+        }
+    }
+
+    private static Object identity(Path file) throws IOException {
+        return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.tempo.core.storage;
 
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.parquet.RangeReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -28,6 +29,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /**
  * Objects as files below one directory, a key being the path.
@@ -41,6 +43,9 @@ public final class LocalObjectStore implements ObjectStore {
 
     /** Begins the names of files and folders that are no objects. */
     private static final String SCRATCH = ".tmp";
+
+    /** Folders of file systems, desktops and NAS devices, which often only root may open. */
+    private static final Pattern FOREIGN = Pattern.compile("lost\\+found|@eaDir|[.#$].*|.* .*");
 
     private final Path root;
     private final ScratchDirectory scratch;
@@ -128,7 +133,7 @@ public final class LocalObjectStore implements ObjectStore {
         ObjectKeys.checkPrefix(prefix);
         Path from = prefix.isEmpty() ? root : root.resolve(prefix);
         if (Files.isDirectory(from)) {
-            Files.walkFileTree(from, new Collector(action));
+            Files.walkFileTree(from, new Collector(from, action));
         }
     }
 
@@ -246,6 +251,7 @@ public final class LocalObjectStore implements ObjectStore {
 
     /** A file and no folder, which Tempo would take for a tenant's. */
     private Path lockFile(String name) throws IOException {
+        DurableFiles.createDirectories(root); // somebody may have deleted it
         return root.toRealPath().resolve(SCRATCH + '.' + name + ".lock");
     }
 
@@ -257,7 +263,7 @@ public final class LocalObjectStore implements ObjectStore {
                 Files.deleteIfExists(path);
             }
         } catch (IOException e) {
-            throw new IOException("cannot delete " + path, e);
+            throw new IOException("cannot delete " + FileFailure.describe(e), e);
         }
         removeEmptyParents(path);
     }
@@ -342,7 +348,14 @@ public final class LocalObjectStore implements ObjectStore {
         return path.getFileName().toString().startsWith(SCRATCH);
     }
 
-    /** Whether there is a file below a directory; empty directories are no objects. */
+    private static boolean isForeign(Path path) {
+        return FOREIGN.matcher(path.getFileName().toString()).matches();
+    }
+
+    /**
+     * Whether there may be a file below a directory; empty directories are no objects. Listing an
+     * unreadable one fails later, and does not hide the others.
+     */
     private static boolean holdsObject(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             return false;
@@ -355,6 +368,8 @@ public final class LocalObjectStore implements ObjectStore {
             }
         } catch (NoSuchFileException vanished) {
             return false;
+        } catch (AccessDeniedException unreadable) {
+            return !isForeign(directory);
         }
         return false;
     }
@@ -366,14 +381,16 @@ public final class LocalObjectStore implements ObjectStore {
         if (e instanceof NoSuchFileException || !Files.isRegularFile(path)) {
             return new NoSuchObjectException(key, e);
         }
-        return new IOException("cannot read " + path + ": " + e.getMessage(), e);
+        return new IOException("cannot read " + path + ": " + FileFailure.describe(e), e);
     }
 
     private final class Collector extends SimpleFileVisitor<Path> {
         private final String separator = root.getFileSystem().getSeparator();
         private final Consumer<ObjectInfo> found;
+        private final Path from;
 
-        Collector(Consumer<ObjectInfo> found) {
+        Collector(Path from, Consumer<ObjectInfo> found) {
+            this.from = from;
             this.found = found;
         }
 
@@ -395,7 +412,8 @@ public final class LocalObjectStore implements ObjectStore {
 
         @Override
         public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
-            if (e instanceof NoSuchFileException) {
+            if (e instanceof NoSuchFileException
+                    || (e instanceof AccessDeniedException && !file.equals(from) && isForeign(file))) {
                 return FileVisitResult.CONTINUE;
             }
             throw e;

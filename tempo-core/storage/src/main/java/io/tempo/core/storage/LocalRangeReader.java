@@ -1,5 +1,6 @@
 package io.tempo.core.storage;
 
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.parquet.RangeReader;
 
 import java.io.EOFException;
@@ -71,7 +72,7 @@ final class LocalRangeReader implements RangeReader {
             } catch (EOFException e) {
                 throw e;
             } catch (IOException e) {
-                throw new IOException("cannot read " + path + ": " + e.getMessage(), e);
+                throw new IOException("cannot read " + path + ": " + FileFailure.describe(e), e);
             }
         }
     }

@@ -1,5 +1,7 @@
 package io.tempo.core.storage;
 
+import io.tempo.core.files.FileFailure;
+
 import java.io.IOException;
 
 /** Words for reads and writes that fail. */
@@ -15,6 +17,6 @@ public final class Ranges {
 
     /** What a failure says of itself, or else what kind it is. */
     public static String reason(IOException e) {
-        return e.getMessage() != null ? e.getMessage() : e.getClass().getSimpleName();
+        return e.getMessage() != null ? FileFailure.describe(e) : e.getClass().getSimpleName();
     }
 }

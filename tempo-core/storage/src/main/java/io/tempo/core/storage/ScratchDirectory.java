@@ -47,11 +47,17 @@ final class ScratchDirectory {
         return new ScratchDirectory(parent);
     }
 
+    /** The own directory, which is made again if somebody has deleted it. */
     synchronized Path path() throws IOException {
+        if (own != null && Files.notExists(own)) {
+            lockFile.close();
+            OWN.remove(own);
+            own = null;
+        }
         if (own == null) {
             Path directory = parent.resolve(UUID.randomUUID().toString());
-            OWN.add(directory);
             Files.createDirectories(directory);
+            OWN.add(directory);
             // The lock is taken under another name, so that nobody finds it free in between.
             Path unlocked = directory.resolve(LOCK + ".new");
             lockFile =

@@ -170,6 +170,16 @@ class HelmChartTest {
     }
 
     @Test
+    void liveTracesAreLimitedOnlyAmongTenantsOrOnRequest() throws Exception {
+        render("");
+        assertThat(config(pods.getFirst())).contains("max_traces_per_user: 0");
+        render("config: {multitenancy_enabled: true}");
+        assertThat(config(pods.getFirst())).doesNotContain("max_traces_per_user");
+        render("config: {overrides: {defaults: {ingestion: {max_traces_per_user: 7}}}}");
+        assertThat(config(pods.getFirst())).contains("max_traces_per_user: 7");
+    }
+
+    @Test
     void theBlocksAreLimitedByTheVolume() throws Exception {
         render("");
         assertThat(config(pods.getFirst())).contains("max_bytes: 14336MiB");

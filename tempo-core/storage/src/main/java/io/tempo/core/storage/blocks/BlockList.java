@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -47,6 +48,8 @@ public final class BlockList {
     private volatile PollAges ages;
 
     private volatile Refresh refresh = (tenant, gone) -> {};
+
+    private volatile Runnable whenOutdated = () -> {};
 
     /** Looks for a tenant's blocks now, if the list still has some that are gone. */
     interface Refresh {
@@ -161,7 +164,11 @@ public final class BlockList {
                             .formatted(both.input(), both.first().blockId(), both.second().blockId()));
         }
         if (current != null) {
-            current.missing(tenant, clock.instant()).ifPresent(missing::add);
+            Optional<String> outdated = current.missing(tenant, clock.instant());
+            if (outdated.isPresent()) {
+                missing.add(outdated.get());
+                whenOutdated.run();
+            }
         }
         return new KnownBlocks(state.blocks(), missing);
     }
@@ -180,6 +187,11 @@ public final class BlockList {
     public boolean isCurrent(TenantId tenant) {
         PollAges current = ages;
         return current == null || current.missing(tenant, clock.instant()).isEmpty();
+    }
+
+    /** Sets an action for each time that the list is found to be too old; it must not block. */
+    void whenOutdated(Runnable action) {
+        whenOutdated = action;
     }
 
     /** Says who finds out what there is. */

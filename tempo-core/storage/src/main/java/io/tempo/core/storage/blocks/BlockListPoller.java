@@ -3,6 +3,7 @@ package io.tempo.core.storage.blocks;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.NoSuchObjectException;
@@ -12,6 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,6 +60,12 @@ public final class BlockListPoller implements AutoCloseable {
     private volatile boolean polledOnce;
     private volatile boolean closed;
 
+    /** The start of the last poll, with or without success; null before the first. */
+    private volatile Instant lastAttempt;
+
+    /** Why folders of the last poll could not be opened, by tenant. */
+    private final Map<TenantId, String> denied = new ConcurrentHashMap<>();
+
     /** Since the last poll that did not fail. */
     private volatile int failures;
 
@@ -90,6 +98,7 @@ public final class BlockListPoller implements AutoCloseable {
                         this::poll);
         list.aged(ages);
         list.refreshedBy(this::refresh);
+        list.whenOutdated(this::hurry);
     }
 
     /** How long after the start of its last poll a list is not reported as incomplete. */
@@ -113,6 +122,14 @@ public final class BlockListPoller implements AutoCloseable {
         task.start(() -> failures > 0 && RETRY.compareTo(interval) < 0 ? RETRY : interval);
     }
 
+    /** Intervals do not count the time that a machine sleeps, but the age of the list does. */
+    private void hurry() {
+        Instant last = lastAttempt;
+        if (last != null && last.plus(reliableFor(settings.interval())).isBefore(clock.instant())) {
+            task.wake();
+        }
+    }
+
     /**
      * Why the list cannot be relied on: no poll has succeeded yet, or several failed one after the
      * other; empty if it can.
@@ -128,7 +145,7 @@ public final class BlockListPoller implements AutoCloseable {
 
     /** Why the last periodic poll failed; empty if it did not. */
     public Optional<String> problem() {
-        return task.problem().map(reason -> "the blocks cannot be listed: " + reason);
+        return task.problem().or(() -> denied.values().stream().findAny()).map(reason -> "the blocks cannot be listed: " + reason);
     }
 
     /**
@@ -143,7 +160,7 @@ public final class BlockListPoller implements AutoCloseable {
             failures = 0;
             polledOnce = true;
         } catch (IOException | RuntimeException | Error e) {
-            lastFailure = e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
+            lastFailure = FileFailure.describe(e);
             failures = Math.min(failures + 1, FAILURES);
             list.aged(ages);
             throw e;
@@ -210,6 +227,7 @@ public final class BlockListPoller implements AutoCloseable {
     private void pollTenants() throws IOException {
         Timer.Sample sample = Timer.start();
         Instant began = clock.instant();
+        lastAttempt = began;
         List<TenantId> found = store.tenants();
         Set<TenantId> tenants = new HashSet<>(found);
         tenants.addAll(list.polledTenants());
@@ -225,8 +243,11 @@ public final class BlockListPoller implements AutoCloseable {
                 });
         Set<TenantId> failed = new HashSet<>(tenants);
         failed.removeAll(results.keySet());
-        boolean allFailed = results.isEmpty() && !failed.isEmpty();
-        if (allFailed || failed.size() > settings.tolerateTenantFailures()) {
+        denied.keySet().retainAll(failed);
+        // Somebody else's folder says nothing about the store.
+        int broken = failed.size() - denied.size();
+        boolean allFailed = results.isEmpty() && broken > 0;
+        if (allFailed || broken > settings.tolerateTenantFailures()) {
             throw new IOException(
                     "%d of %d tenants could not be polled, at most %d may fail and one must succeed"
                             .formatted(
@@ -262,15 +283,23 @@ public final class BlockListPoller implements AutoCloseable {
                     return null;
                 }
                 metrics.pollError(tenant);
+                if (e instanceof AccessDeniedException) {
+                    String reason = FileFailure.describe(e);
+                    if (!reason.equals(denied.put(tenant, reason))) {
+                        LOG.error("the blocks of tenant {} cannot be listed: {}", tenant, reason);
+                    }
+                    return null;
+                }
+                denied.remove(tenant);
                 if (attempt >= settings.tolerateConsecutiveErrors()) {
                     LOG.error(
                             "polling tenant {} failed, keeping its previous block list: {}",
                             tenant,
-                            e.getMessage(),
+                            FileFailure.describe(e),
                             e);
                     return null;
                 }
-                LOG.warn("polling tenant {} failed, trying again: {}", tenant, e.getMessage());
+                LOG.warn("polling tenant {} failed, trying again: {}", tenant, FileFailure.describe(e));
             }
         }
     }

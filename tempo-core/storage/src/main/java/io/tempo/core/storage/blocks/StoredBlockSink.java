@@ -3,6 +3,7 @@ package io.tempo.core.storage.blocks;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
 import io.tempo.core.block.BlockSink;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.ObjectStore;
 
@@ -53,7 +54,7 @@ final class StoredBlockSink implements BlockSink {
         try {
             objects.put(BlockStore.key(tenant, block, BlockStore.META_COPY), meta);
         } catch (IOException e) {
-            LOG.warn("block {} is stored without a copy of its meta: {}", block, e.getMessage());
+            LOG.warn("block {} is stored without a copy of its meta: {}", block, FileFailure.describe(e));
         }
     }
 
@@ -65,7 +66,7 @@ final class StoredBlockSink implements BlockSink {
         try {
             last.giveUp();
         } catch (IOException e) {
-            LOG.warn("deleting the files of unfinished block {} failed: {}", block, e.getMessage());
+            LOG.warn("deleting the files of unfinished block {} failed: {}", block, FileFailure.describe(e));
         }
     }
 }

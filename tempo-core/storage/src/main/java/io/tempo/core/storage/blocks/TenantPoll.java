@@ -1,6 +1,7 @@
 package io.tempo.core.storage.blocks;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.model.SizeSettings;
 import io.tempo.core.model.TenantId;
@@ -125,7 +126,7 @@ final class TenantPoll {
                         .log(
                                 "no index of tenant {}, listing its blocks: {}",
                                 tenant,
-                                e.getMessage());
+                                FileFailure.describe(e));
             }
         }
         Result found = list(tenant, stored);
@@ -213,7 +214,7 @@ final class TenantPoll {
         try {
             index = stored != null ? stored : store.readIndex(tenant);
         } catch (IOException e) {
-            LOG.debug("reading all metas of tenant {}: {}", tenant, e.getMessage());
+            LOG.debug("reading all metas of tenant {}: {}", tenant, FileFailure.describe(e));
             return Map.of();
         }
         Map<UUID, BlockMeta> metas = new HashMap<>();
@@ -269,7 +270,7 @@ final class TenantPoll {
             metrics.index(tenant, found.createdAt());
         } catch (IOException e) {
             metrics.indexError(tenant);
-            LOG.warn("the index of tenant {} could not be written: {}", tenant, e.getMessage());
+            LOG.warn("the index of tenant {} could not be written: {}", tenant, FileFailure.describe(e));
         }
         if (found.blocks().isEmpty() && settings.deleteEmptyTenants()) {
             try {
@@ -278,7 +279,7 @@ final class TenantPoll {
                 LOG.warn(
                         "deleting the objects of empty tenant {} failed: {}",
                         tenant,
-                        e.getMessage());
+                        FileFailure.describe(e));
             }
         }
     }
@@ -372,7 +373,7 @@ final class TenantPoll {
                     try {
                         found.live.set(i, store.meta(tenant, found.live.get(i).blockId()));
                     } catch (NoSuchObjectException | DamagedBlockException e) {
-                        LOG.debug("keeping a known meta of tenant {}: {}", tenant, e.getMessage());
+                        LOG.debug("keeping a known meta of tenant {}: {}", tenant, FileFailure.describe(e));
                     }
                 });
     }

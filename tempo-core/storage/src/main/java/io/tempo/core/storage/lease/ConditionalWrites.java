@@ -1,5 +1,6 @@
 package io.tempo.core.storage.lease;
 
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.PreconditionFailedException;
@@ -39,12 +40,12 @@ record ConditionalWrites(ObjectStore store, boolean areAtomic) {
             problem = "it refused a write whose condition was met";
         } catch (UnsupportedConditionException e) {
             store.put(trial, new byte[1]); // fails if the refusal had another cause
-            problem = e.getMessage();
+            problem = FileFailure.describe(e);
         } finally {
             try {
                 store.delete(trial);
             } catch (IOException e) {
-                LOG.warn("deleting the trial object {} failed: {}", trial, e.getMessage());
+                LOG.warn("deleting the trial object {} failed: {}", trial, FileFailure.describe(e));
             }
         }
         if (problem != null) {

@@ -2,6 +2,7 @@ package io.tempo.core.storage.lease;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.storage.PreconditionFailedException;
 import io.tempo.core.storage.ProcessLocks;
 
@@ -226,7 +227,7 @@ public final class Lease implements AutoCloseable {
         try {
             write(StoredState::free);
         } catch (IOException e) {
-            LOG.warn("releasing the lease of {} failed: {}", shared.key(), e.getMessage());
+            LOG.warn("releasing the lease of {} failed: {}", shared.key(), FileFailure.describe(e));
         } finally {
             lose("it was released");
             if (interrupted) {

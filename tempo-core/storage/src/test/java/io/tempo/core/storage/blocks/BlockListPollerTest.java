@@ -13,6 +13,7 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.ForbiddenObjectException;
 import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.MutableClock;
@@ -21,6 +22,7 @@ import io.tempo.core.testing.TestBlocks;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -597,5 +599,33 @@ class BlockListPollerTest {
         assertThat(TenantIndexCodec.readJson(objects.get("@index/index.json.gz"), ""))
                 .isEqualTo(new TenantIndex(clock.instant(), TenantBlocks.NONE));
         assertThat(objects.listFolders("")).containsExactly("@index");
+    }
+
+    @Test
+    void foldersOfOtherUsersHideNoBlocks() throws IOException {
+        BlockMeta live = put(A);
+        put(B);
+        put(new TenantId("backup"));
+        objects.failWhen(
+                (_, key) -> {
+                    if (key.startsWith("b")) {
+                        throw new AccessDeniedException(key);
+                    }
+                });
+        poller.poll();
+        assertThat(list.known(A).blocks().live()).containsExactly(live);
+        assertThat(list.known(B).missing()).isNotEmpty();
+        assertThat(poller.problem().orElseThrow()).contains("permission denied");
+    }
+
+    @Test
+    void listThatIsTooOldAfterASleepIsPolledAtOnce() throws IOException {
+        put(A);
+        try (poller) {
+            poller.start();
+            clock.advance(Duration.ofHours(9));
+            assertThat(list.known(A).missing()).isNotEmpty();
+            Eventually.until("a poll", () -> list.isCurrent(A));
+        }
     }
 }

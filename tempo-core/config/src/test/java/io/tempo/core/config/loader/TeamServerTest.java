@@ -1,0 +1,48 @@
+package io.tempo.core.config.loader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.core.config.Config;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+
+/** A team's server needs only flags, and a first file says what it changes. */
+final class TeamServerTest {
+
+    @Test
+    void flagsSetLimitsAndTokensAndChangeNoAddress() {
+        LoadedConfig loaded =
+                ConfigLoader.load(
+                        List.of(
+                                "-backend-worker.compaction.max-bytes=5GiB",
+                                "-backend-worker.compaction.block-retention=1.5d12h",
+                                "-auth.tokens-file=tokens.yaml",
+                                "-server.allowed-hosts=a.example,b.example"));
+        Config config = loaded.config();
+        assertThat(config.backendWorker().compaction().maxBytes()).isEqualTo(5L << 30);
+        assertThat(config.backendWorker().compaction().blockRetention()).hasDays(2);
+        assertThat(config.auth().orElseThrow().requiresTokens()).isTrue();
+        assertThat(config.server().allowedHosts()).containsExactly("a.example", "b.example");
+        assertThat(config.server().httpListenAddress()).isEqualTo("localhost");
+        assertThat(loaded.defaultsChangedByFile()).isEmpty();
+    }
+
+    @Test
+    void fileListsTheChangedDefaultsThatItDoesNotSet() {
+        assertThat(ConfigLoader.loadYaml("t", "server: {grpc_listen_address: localhost}").defaultsChangedByFile())
+                .contains(
+                        "server.http_listen_address: all interfaces instead of localhost",
+                        "distributor.exceptions_from_logs: false instead of true")
+                .noneMatch(line -> line.contains("grpc_listen_address"));
+    }
+
+    @Test
+    void authEnabledMeansMultitenancyAndWarnsWithoutTokens() {
+        LoadedConfig loaded = ConfigLoader.load(List.of("-auth.enabled"));
+        assertThat(loaded.config().multitenancyEnabled()).isTrue();
+        assertThat(loaded.warnings().toString()).contains("asks for no token", "-auth.tokens-file");
+        assertThat(ConfigLoader.load(List.of("-auth.enabled", "-auth.tokens-file=t")).warnings()).isEmpty();
+    }
+}

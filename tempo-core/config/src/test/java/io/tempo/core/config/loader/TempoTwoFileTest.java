@@ -1,0 +1,128 @@
+package io.tempo.core.config.loader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tempo.core.config.OverridesConfig;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** A server starts with a file of Tempo 2, unless it could then miss spans. */
+final class TempoTwoFileTest {
+
+    private static final String OLD =
+            """
+            compactor: {compaction: {block_retention: 48h}}
+            storage: {trace: {backend: local, local: {path: /d/traces}, wal: {path: /d/wal}}}
+            """;
+    private static final String RECEIVERS =
+            "distributor: {receivers: {otlp: {protocols: {grpc: {endpoint: '0.0.0.0:4317'}}}}}\n";
+
+    @TempDir private Path folder;
+
+    private LoadedConfig load(String yaml, String... flags) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of(flags));
+        arguments.add("-config.file=" + Files.writeString(folder.resolve("t.yaml"), yaml));
+        return ConfigLoader.load(arguments, Map.of("KEEP", "72h"));
+    }
+
+    @Test
+    void fileIsConvertedWithItsRetentionAndEachChangeIsReportedOnce() throws IOException {
+        LoadedConfig loaded = load(OLD + RECEIVERS + "ingester: {}", "-mem-ballast-size-mbs=1024");
+        assertThat(loaded.config().backendWorker().compaction().blockRetention()).hasHours(48);
+        assertThat(loaded.positions().get("backend_worker.compaction.block_retention").line()).isOne();
+        assertThat(loaded.config().liveStore().wal().path()).hasToString("/d/wal/live-store");
+        assertThat(loaded.warnings().toString())
+                .containsOnlyOnce("moved compactor.compaction.block_retention")
+                .containsOnlyOnce("removed ingester")
+                .containsOnlyOnce("-mem-ballast-size-mbs: has no effect")
+                .contains("compactor must have stopped");
+    }
+
+    @Test
+    void variablesAreExpandedBeforeTheConversion() throws IOException {
+        String yaml = "compactor:\n  compaction:\n    block_retention: ${KEEP}\n" + RECEIVERS;
+        assertThat(load(yaml, "-config.expand-env").config().backendWorker().compaction().blockRetention())
+                .isEqualTo(Duration.ofHours(72));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    memberlist: {join_members: [a]} | -log.level=info | peers: {enabled: true}
+                    ingester: {lifecycler: {ring: {replication_factor: 3}}} | -target=all | peers: {enabled: true}
+                    target: scalable-single-binary | -log.level=info | set target: all
+                    target: all | -target=querier | set target: all
+                    ingestor: {} | -log.level=info | t.yaml:4:1: ingestor: unknown key
+                    server: {http_listen_port: x} | -log.level=info | t.yaml:4:
+                    """)
+    void refusalNamesTheLine(String line, String flag, String advice) {
+        assertThatThrownBy(() -> load(OLD + RECEIVERS + line, flag)).hasMessageContaining(advice);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    distributor: {} | 0.0.0.0:4317
+                    distributor: {receivers: {opencensus: }} | 0.0.0.0:4317
+                    distributor: {receivers: {otlp: {protocols: }}} | 0.0.0.0:4317
+                    distributor: {receivers: {otlp: {protocols: {http: }}}} | endpoint: 0.0.0.0:4318
+                    distributor: {receivers: {zipkin: }} | endpoint: 0.0.0.0:9411
+                    """)
+    void receiversWithoutAnAddressAreRefused(String line, String advice) {
+        assertThatThrownBy(() -> load(OLD + line)).hasMessageContaining(advice);
+    }
+
+    @Test
+    void namedLinesAndFlagsEndTheRefusal() throws IOException {
+        String yaml =
+                """
+                memberlist: {join_members: [a]}
+                peers: {enabled: false}
+                distributor: {receivers: {otlp: {protocols: {http: }}}}
+                """;
+        assertThat(load(OLD + yaml, "-distributor.receivers.otlp.http.endpoint=:4318").warnings()).isNotEmpty();
+    }
+
+    @Test
+    void validFileKeepsItsFolderAlthoughAMigrationWouldChangeIt() throws IOException {
+        LoadedConfig loaded =
+                load(
+                        """
+                        overrides: {enable_legacy_overrides: true, max_traces_per_user: 1}
+                        storage: {trace: {backend: local, wal: {path: /d/wal}}}
+                        """);
+        assertThat(loaded.config().liveStore().wal().path()).hasToString("/var/tempo/live-store/traces");
+    }
+
+    @Test
+    void runtimeFileIsConvertedToo() throws IOException {
+        OverridesConfig config = load(OLD + RECEIVERS + "overrides: {per_tenant_override_config: o}").config().overrides();
+        String limits = "overrides: {a: {max_traces_per_user: 7, max_search_bytes_per_trace: 1}}";
+        assertThat(TenantLimits.parse("o", limits, config, false).warnings().toString())
+                .contains("removed overrides.a.max_search_bytes_per_trace");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"block_retention, 24h", "block_retention, 336h", "compacted_block_retention, 2h"})
+    void ignoredRetentionNamesTheRightKey(String key, String value) throws IOException {
+        String yaml = "backend_scheduler: {provider: {compaction: {compaction: {%s: %s}}}}";
+        assertThat(load(yaml.formatted(key, value)).warnings().toString())
+                .contains("has no effect: backend_worker.compaction." + key);
+    }
+}
