@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -93,9 +94,9 @@ final class Footprint implements Callable<Integer> {
         long start = Instant.now().getEpochSecond() - 60;
         double cpu = server.cpuSeconds();
         FleetSender.Sent sent;
-        double loaded;
+        long loaded;
         try (ExecutorService sampler = Executors.newSingleThreadExecutor()) {
-            Future<Double> samples = sampler.submit(() -> meanOfSecondHalf(server));
+            Future<Long> samples = sampler.submit(() -> medianOfSecondHalf(server, loadSeconds));
             sent =
                     FleetSender.send(
                             side.api, rate, Duration.ofSeconds(loadSeconds), Duration.ofSeconds(5));
@@ -105,10 +106,10 @@ final class Footprint implements Callable<Integer> {
 
         double searchSeconds = query(side.api, start, sent.spans());
         cpu = server.cpuSeconds();
-        TimeUnit.SECONDS.sleep(idleSeconds);
+        long idle = medianOfSecondHalf(server, idleSeconds);
         return """
           ready after %.1f s (%.1f CPU s); at the first start, %.1f s
-          MiB: %d empty, %.0f under load, %d idle again
+          MiB: %d empty, %d under load, %d idle again
           share of a core: %.1f%% under load, %.1f%% idle
           first search: %.2f s
         """
@@ -118,22 +119,22 @@ final class Footprint implements Callable<Integer> {
                         side.firstReadySeconds,
                         empty,
                         loaded,
-                        ProcessCost.proportionalMegabytes(server.process()),
+                        idle,
                         100 * loadShare,
                         100 * (server.cpuSeconds() - cpu) / idleSeconds,
                         searchSeconds);
     }
 
-    /** Memory rises and falls with collections and blocks, so one sample would be chance. */
-    private double meanOfSecondHalf(MeasuredServer server) throws InterruptedException {
-        TimeUnit.SECONDS.sleep(loadSeconds / 2);
-        int samples = Math.max(1, loadSeconds / 2 / SAMPLE_SECONDS);
-        double sum = 0;
-        for (int i = 0; i < samples; i++) {
+    /** Memory rises and falls with collections and compactions, so one sample would be chance. */
+    private static long medianOfSecondHalf(MeasuredServer server, int seconds) throws InterruptedException {
+        TimeUnit.SECONDS.sleep(seconds / 2);
+        long[] samples = new long[Math.max(1, seconds / 2 / SAMPLE_SECONDS)];
+        for (int i = 0; i < samples.length; i++) {
             TimeUnit.SECONDS.sleep(SAMPLE_SECONDS);
-            sum += ProcessCost.proportionalMegabytes(server.process());
+            samples[i] = ProcessCost.proportionalMegabytes(server.process());
         }
-        return sum / samples;
+        Arrays.sort(samples);
+        return samples[samples.length / 2];
     }
 
     /** Searches, opens a trace, lists tags and counts; returns the seconds of the search. */

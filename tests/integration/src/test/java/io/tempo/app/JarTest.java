@@ -10,6 +10,7 @@ import io.tempo.launcher.Launcher;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.zip.ZipFile;
 
 /** The packaged jar. */
@@ -61,7 +63,11 @@ class JarTest {
                 ChildTempo.start(
                         folder,
                         arguments ->
-                                ChildJvm.of(Launcher.class, arguments).classPath(JAR.toString()))) {
+                                ChildJvm.of(Launcher.class, arguments).classPath(JAR.toString()).environment(Map.of("XDG_CACHE_HOME", "none")))) {
+            if (OS.LINUX.isCurrentOs()) {
+                // The server has replaced the launcher.
+                assertThat(ProcessHandle.of(tempo.pid()).orElseThrow().children()).isEmpty();
+            }
             Load load = new Load(1);
             load.send(tempo.client());
             load.check(tempo.client().search("{}"), load.acknowledged());

@@ -82,6 +82,10 @@ public final class ChildTempo implements AutoCloseable {
     }
 
     /** Its output so far. */
+    public long pid() {
+        return process.pid();
+    }
+
     public String output() {
         return process.output();
     }

@@ -18,6 +18,9 @@ public final class HeapTrimmer {
     /** A pause between two bursts of work is no reason to shrink the heap. */
     private static final long PAUSE_MILLIS = 30_000;
 
+    /** Under a light load, G1 may grow the heap again right after each collection. */
+    private static final long COLLECTION_SPACING_MILLIS = 60_000;
+
     /** Less growth is not worth a full collection, in an idle and in a lightly loaded process. */
     private static final long IDLE_GROWTH_BYTES = 8 << 20;
 
@@ -31,6 +34,7 @@ public final class HeapTrimmer {
     private long allocatedBeforeWindow;
     private long busyMillis;
     private long activeMillis;
+    private long collectedMillis;
     private long committedAfterShrinking;
     private long committedAfterCollection;
 
@@ -84,18 +88,20 @@ public final class HeapTrimmer {
             return;
         }
         long committed = heap.committedBytes();
+        // The collector may have shrunk the heap by itself, as after caches were emptied.
+        committedAfterShrinking = Math.min(committedAfterShrinking, committed);
+        committedAfterCollection = Math.min(committedAfterCollection, committed);
         if (nowMillis - activeMillis >= PAUSE_MILLIS
                 && committed > committedAfterShrinking + IDLE_GROWTH_BYTES) {
             heap.shrink();
             committedAfterShrinking = heap.committedBytes();
             committedAfterCollection = committedAfterShrinking;
-        } else if (committed > committedAfterCollection + ACTIVE_GROWTH_BYTES) {
+        } else if (nowMillis - collectedMillis >= COLLECTION_SPACING_MILLIS
+                && committed > committedAfterCollection + ACTIVE_GROWTH_BYTES) {
             // Without free space, G1 would mark the heap again and again.
             heap.collect();
+            collectedMillis = nowMillis;
             committedAfterCollection = heap.committedBytes();
         }
-        // The collector may have shrunk the heap by itself, as after caches were emptied.
-        committedAfterShrinking = Math.min(committedAfterShrinking, committed);
-        committedAfterCollection = Math.min(committedAfterCollection, committed);
     }
 }

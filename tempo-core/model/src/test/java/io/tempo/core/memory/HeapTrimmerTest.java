@@ -86,6 +86,15 @@ final class HeapTrimmerTest {
     }
 
     @Test
+    void heapThatKeepsGrowingIsCollectedOnceAMinute() {
+        for (int i = 0; i < 30; i++) {
+            heap.committed += 50 * MIB;
+            pass(10, 2 * MIB);
+        }
+        assertThat(heap.calls).hasSize(5);
+    }
+
+    @Test
     void largeHeapIsLeftToItsCollector() {
         heap.committed = 4000 * MIB;
         heap.used = 2000 * MIB;

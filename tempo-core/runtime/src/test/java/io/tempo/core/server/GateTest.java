@@ -65,6 +65,7 @@ class GateTest {
     @TempDir private Path folder;
     @AutoClose private Authenticator tokens;
     private Server server;
+    private Gate gate;
 
     /** Starts on localhost; the secret of each token is its name. */
     private void start(String yaml) throws IOException {
@@ -75,6 +76,9 @@ class GateTest {
                     "- {name: %s, sha256: %s, tenants: %s, roles: [read, write]}\n"
                             .formatted(parts[0], TokenSecrets.sha256(parts[0]), parts[1]));
         }
+        list.append(
+                "- {name: ops, sha256: %s, tenants: [single-tenant], roles: [admin]}\n"
+                        .formatted(TokenSecrets.sha256("ops")));
         Path file = Files.writeString(folder.resolve("tokens.yaml"), list);
         Config config =
                 ConfigLoader.loadYaml("test.yaml", yaml.replace("FILE", file.toString())).config();
@@ -89,7 +93,7 @@ class GateTest {
                                                 Clock.systemUTC(),
                                                 new SimpleMeterRegistry()))
                         .orElse(null);
-        Gate gate =
+        gate =
                 new Gate(
                         new Gate.Rules(
                                 config.multitenancyEnabled(),
@@ -215,6 +219,23 @@ class GateTest {
                 .isEqualTo("200 all [single-tenant]");
         assertThat(post(Access.WRITE, bearer("shop"))).startsWith("403").contains("multitenancy");
         assertThat(post(Access.INTERNAL, bearer("all"))).startsWith("401");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTenantsAdminOperatesTheProcessOnlyWithoutMultitenancy(boolean multitenancy) throws IOException {
+        start("{multitenancy_enabled: %s, auth: {tokens_file: FILE}}".formatted(multitenancy));
+        assertThat(post(Access.OPERATOR, bearer("ops"))).startsWith(multitenancy ? "403" : "200");
+    }
+
+    @Test
+    void refusedSendersAreCountedButBrowsersAreNot() throws IOException {
+        startWithTokens();
+        assertThat(post(Access.READ)).startsWith("401");
+        assertThat(gate.refusedSenders()).isEmpty();
+        assertThat(post(Access.WRITE)).startsWith("401");
+        assertThat(post(Access.WRITE, "authorization: Bearer wrong")).startsWith("401");
+        assertThat(gate.refusedSenders().orElseThrow().requests()).isEqualTo(2);
     }
 
     @Test

@@ -91,7 +91,7 @@ public final class ConfigLoader {
                 throw invalid; // a flag is wrong
             }
             TempoTwoFile old =
-                    TempoTwoFile.convert(line.file(), root, line.settings()).orElseThrow(() -> invalid);
+                    TempoTwoFile.convert(line.file(), root, line.settings(), loader.problems.getFirst()).orElseThrow(() -> invalid);
             loader = new ConfigLoader();
             loader.isConverted = true;
             loader.warnings.addAll(old.warnings());

@@ -29,6 +29,13 @@ public final class ConfigMigration {
                     "", SchemaNode.Mark.HONOURED, SchemaNode.Shape.ONE, Map.of(), List.of());
 
     private final YamlTree tree;
+
+    /** Keys that were removed only because their block has no effect. They may be typing errors. */
+    private int ignoredKeys;
+
+    /** Whether the file has anything that is known to be of Tempo 2. */
+    private boolean isOld;
+
     private final List<String> notes = new ArrayList<>();
     private final List<ConfigProblem> problems = new ArrayList<>();
 
@@ -96,7 +103,7 @@ public final class ConfigMigration {
     }
 
     private Optional<Converted> converted(YamlNode.Mapping root) {
-        if (notes.isEmpty()) {
+        if (!isOld) {
             return Optional.empty();
         }
         if (!problems.isEmpty()) {
@@ -129,6 +136,7 @@ public final class ConfigMigration {
         }
         blockVersion();
         removeRetired(tree, Schema.ROOT, "", "", true);
+        isOld = notes.size() > ignoredKeys;
         if (!notes.isEmpty()) {
             if (isCluster) {
                 notes.add(
@@ -156,6 +164,7 @@ public final class ConfigMigration {
                 removeRetired(limits, Schema.LIMITS, path + ".", DEFAULTS + ".", true);
             }
         }
+        isOld = notes.size() > ignoredKeys;
     }
 
     private void set(String path, String value, String reason) {
@@ -298,6 +307,7 @@ public final class ConfigMigration {
                         if (reason.isEmpty() && hasEffect) {
                             unknown(block, key, schema, path + key);
                         } else {
+                            ignoredKeys += reason.isEmpty() ? 1 : 0;
                             removed(
                                     path + key,
                                     block.entries.remove(key),

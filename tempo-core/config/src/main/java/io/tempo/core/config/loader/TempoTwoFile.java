@@ -23,10 +23,11 @@ record TempoTwoFile(YamlNode.Mapping root, List<ConfigProblem> warnings) {
      * Converts a document; empty if it has nothing of Tempo 2.
      *
      * @param flags count as if they were in the file
+     * @param reason why the file is not valid as it is, which shows where it is of Tempo 2
      * @throws ConfigException with the lines to add or to change
      */
     static Optional<TempoTwoFile> convert(
-            String source, YamlNode.Mapping written, List<CommandLine.Setting> flags) {
+            String source, YamlNode.Mapping written, List<CommandLine.Setting> flags, ConfigProblem reason) {
         Optional<ConfigMigration.Converted> converted = ConfigMigration.convert(written);
         if (converted.isEmpty()) {
             return Optional.empty();
@@ -49,7 +50,9 @@ record TempoTwoFile(YamlNode.Mapping root, List<ConfigProblem> warnings) {
         }
         Position file = new Position(source, 0, 0);
         if (!refusals.isEmpty()) {
-            throw new ConfigException(at(file, refusals));
+            List<ConfigProblem> problems = new ArrayList<>(at(file, refusals));
+            problems.addFirst(reason);
+            throw new ConfigException(problems);
         }
         List<String> warnings = new ArrayList<>();
         warnings.add(

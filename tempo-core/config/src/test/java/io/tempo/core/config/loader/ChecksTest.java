@@ -165,7 +165,7 @@ class ChecksTest {
                         w ->
                                 w.endsWith(
                                         "backend_worker.compaction.block_retention applies instead, which is"
-                                            + " 336h0m0s"))
+                                            + " 336h0m0s by default. Set that key to 48h0m0s"))
                 .anyMatch(
                         w -> w.startsWith("tempo.yaml:1:14: live_store.complete_block_timeout is"))
                 .anyMatch(w -> w.contains("retention_concurrency is 0: 10 is used"))

@@ -67,7 +67,7 @@ class StrictnessTest {
                                   log_level: verbose
                                   http_listen_address: [a]
                                 live_store:
-                                  max_trace_idle: 5d
+                                  max_trace_idle: 5w
                                   max_block_bytes: -1
                                 storage:
                                   trace:
@@ -85,8 +85,8 @@ class StrictnessTest {
                                 + " error, found 'verbose'",
                         "tempo.yaml:5:24: server.http_listen_address: expected text, found a list",
                         "tempo.yaml:7:19: live_store.max_trace_idle: expected a duration such as"
-                                + " 30s or 1h30m; '5d' is not a duration: unknown unit 'd' (ns,"
-                                + " us, ms, s, m or h)",
+                                + " 30s, 1h30m or 7d; '5w' is not a duration: unknown unit 'w' (ns,"
+                                + " us, ms, s, m, h or d)",
                         "tempo.yaml:8:20: live_store.max_block_bytes: expected an integer that is"
                                 + " not negative, found '-1'",
                         "tempo.yaml:12:36: storage.trace.block.bloom_filter_false_positive:"

@@ -111,6 +111,11 @@ final class TempoTwoFileTest {
     }
 
     @Test
+    void typingErrorInABlockWithoutEffectIsNoSignOfTempoTwo() {
+        assertThatThrownBy(() -> load(RECEIVERS + "memberlist: {bind_prot: 1}")).hasMessageContaining("unknown key");
+    }
+
+    @Test
     void runtimeFileIsConvertedToo() throws IOException {
         OverridesConfig config = load(OLD + RECEIVERS + "overrides: {per_tenant_override_config: o}").config().overrides();
         String limits = "overrides: {a: {max_traces_per_user: 7, max_search_bytes_per_trace: 1}}";
