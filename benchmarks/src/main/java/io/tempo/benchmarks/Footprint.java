@@ -25,8 +25,8 @@ import java.util.concurrent.TimeUnit;
 @Command(
         name = "footprint",
         description =
-                "Runs servers side by side: empty, under a light load, with their first queries, and"
-                        + " idle again. Prints their memory (proportional set size) and CPU time.")
+                "Runs servers side by side: empty, under a light load, with their first queries,"
+                    + " and idle again. Prints their memory (proportional set size) and CPU time.")
 final class Footprint implements Callable<Integer> {
 
     private static final int SAMPLE_SECONDS = 5;
@@ -126,7 +126,8 @@ final class Footprint implements Callable<Integer> {
     }
 
     /** Memory rises and falls with collections and compactions, so one sample would be chance. */
-    private static long medianOfSecondHalf(MeasuredServer server, int seconds) throws InterruptedException {
+    private static long medianOfSecondHalf(MeasuredServer server, int seconds)
+            throws InterruptedException {
         TimeUnit.SECONDS.sleep(seconds / 2);
         long[] samples = new long[Math.max(1, seconds / 2 / SAMPLE_SECONDS)];
         for (int i = 0; i < samples.length; i++) {

@@ -50,7 +50,8 @@ public final class ProcessReplacement {
                     (int)
                             linker.downcallHandle(
                                             linker.defaultLookup().findOrThrow("execve"),
-                                            FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS, ADDRESS))
+                                            FunctionDescriptor.of(
+                                                    JAVA_INT, ADDRESS, ADDRESS, ADDRESS))
                                     .invokeExact(
                                             arguments.get(ADDRESS, 0),
                                             arguments,

@@ -73,7 +73,8 @@ final class JvmOptionsTest {
         assertThat(given().withDefaults(SERVER)).contains(compact);
         assertThat(given().withDefaults(List.of("query"))).contains(compact);
         assertThat(given("-XX:AOTCache=own.aot").withDefaults(SERVER)).doesNotContain(compact);
-        assertThat(given("-XX:-UseCompactObjectHeaders").withDefaults(SERVER)).doesNotContain(compact);
+        assertThat(given("-XX:-UseCompactObjectHeaders").withDefaults(SERVER))
+                .doesNotContain(compact);
     }
 
     @Test

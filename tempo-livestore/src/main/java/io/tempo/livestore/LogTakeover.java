@@ -380,7 +380,8 @@ final class LogTakeover {
         try {
             return OtlpScanner.scan(body.array(), body.arrayOffset(), body.remaining());
         } catch (OtlpException e) {
-            throw new IOException("the log has an unreadable request: " + FileFailure.describe(e), e);
+            throw new IOException(
+                    "the log has an unreadable request: " + FileFailure.describe(e), e);
         }
     }
 

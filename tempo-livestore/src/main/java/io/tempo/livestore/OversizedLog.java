@@ -45,9 +45,20 @@ final class OversizedLog {
         SegmentLog log = range.log;
         BlockSpec spec =
                 LocalBlocks.spec(
-                        context.settings(), context.policy(), file.tenant(), range, tenants.get(file.tenant()).dedicatedColumns());
+                        context.settings(),
+                        context.policy(),
+                        file.tenant(),
+                        range,
+                        tenants.get(file.tenant()).dedicatedColumns());
         log.completing(file.tenant());
-        LocalBlock block = blocks.write(file.tenant(), spec, log, this::addRanges, false, context.clock().instant());
+        LocalBlock block =
+                blocks.write(
+                        file.tenant(),
+                        spec,
+                        log,
+                        this::addRanges,
+                        false,
+                        context.clock().instant());
         LiveTenant tenant = tenants.add(file.tenant(), block);
         log.finished(tenant, file.carriedFrom());
         return spans;
@@ -69,14 +80,23 @@ final class OversizedLog {
             TraceId first = from;
             TraceId end = ends.peekFirst();
             Segment read =
-                    replay.read(file, id -> id.compareTo(first) >= 0 && (end == null || id.compareTo(end) < 0), maxBytes);
+                    replay.read(
+                            file,
+                            id ->
+                                    id.compareTo(first) >= 0
+                                            && (end == null || id.compareTo(end) < 0),
+                            maxBytes);
             int traces = read.columns().traceCount;
             if (read.memoryBytes() <= maxBytes) {
                 from = ends.pollFirst();
                 return read;
             } else if (traces > 1) {
                 ends.addFirst(
-                        IntStream.range(0, traces).mapToObj(read.columns()::traceId).sorted().toList().get(traces / 2));
+                        IntStream.range(0, traces)
+                                .mapToObj(read.columns()::traceId)
+                                .sorted()
+                                .toList()
+                                .get(traces / 2));
             } else {
                 maxBytes *= 2; // a trace cannot be divided
             }

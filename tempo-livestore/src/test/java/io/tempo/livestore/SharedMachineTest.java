@@ -63,7 +63,8 @@ final class SharedMachineTest {
         kit.pass(SWEEP);
         byte[] later = push(3);
         kit.pass(BLOCK);
-        assertThat(kit.list.blocks(TENANT).live().stream().mapToLong(BlockMeta::totalObjects).sum()).isEqualTo(3);
+        assertThat(kit.list.blocks(TENANT).live().stream().mapToLong(BlockMeta::totalObjects).sum())
+                .isEqualTo(3);
         assertEachOnce(kit.everywhere(), keys(stored, inMemory, later));
         assertThat(kit.store.problem()).isEmpty();
     }
@@ -91,7 +92,8 @@ final class SharedMachineTest {
                     throw new AccessDeniedException(key);
                 };
         kit.pass(BLOCK);
-        assertThat(kit.store.problem().orElseThrow()).contains("cannot be written", "permission denied");
+        assertThat(kit.store.problem().orElseThrow())
+                .contains("cannot be written", "permission denied");
         kit.localFault = (_, _) -> {};
         kit.pass(BLOCK);
         assertThat(kit.store.problem()).isEmpty();
@@ -113,7 +115,8 @@ final class SharedMachineTest {
         kit.start();
         long now = kit.clock.millis() * 1_000_000;
         LoadShape shape = new LoadShape(1);
-        byte[][] requests = IntStream.range(0, 6).mapToObj(i -> shape.request(i, now)).toArray(byte[][]::new);
+        byte[][] requests =
+                IntStream.range(0, 6).mapToObj(i -> shape.request(i, now)).toArray(byte[][]::new);
         for (byte[] request : requests) {
             kit.push(request);
         }

@@ -30,7 +30,10 @@ final class ProcessMemory implements AutoCloseable {
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
-    /** While most of the heap is not even committed. The checks are a third of an idle server's work. */
+    /**
+     * While most of the heap is not even committed. The checks are a third of an idle server's
+     * work.
+     */
     private static final Duration RELAXED_INTERVAL = Duration.ofMillis(500);
 
     private final Target target;
@@ -97,7 +100,9 @@ final class ProcessMemory implements AutoCloseable {
         checks.start(() -> jvm.totalMemory() < heapBytes / 8 ? RELAXED_INTERVAL : CHECK_INTERVAL);
     }
 
-    /** Adds a {@link HeapBreaker} and a {@link HeapTrimmer}, if the process has the JVM to itself. */
+    /**
+     * Adds a {@link HeapBreaker} and a {@link HeapTrimmer}, if the process has the JVM to itself.
+     */
     void watchHeap(Runnable onStall) {
         HeapBreaker breaker = new HeapBreaker(pool, heap, onStall, metrics);
         HeapTrimmer trimmer = new HeapTrimmer(HeapTrimmer.HeapSize.ofThisJvm());

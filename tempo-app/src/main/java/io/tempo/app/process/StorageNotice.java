@@ -35,7 +35,9 @@ final class StorageNotice {
         }
         return policy.yieldsToFullDisk()
                 ? text + ", or until the disk is nearly full: then the oldest data is deleted"
-                : text + ". A full disk deletes no blocks, and new spans are refused; to delete the oldest instead, set backend_worker.compaction.max_bytes";
+                : text
+                        + ". A full disk deletes no blocks, and new spans are refused; to delete"
+                        + " the oldest instead, set backend_worker.compaction.max_bytes";
     }
 
     private static String time(Duration kept) {

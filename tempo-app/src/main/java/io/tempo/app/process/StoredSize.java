@@ -37,7 +37,10 @@ final class StoredSize {
         boolean ofAll = isCommon && shell.config().multitenancyEnabled();
         Collection<TenantId> counted = ofAll ? blocks.tenants() : List.of(tenant);
         return new Settings.Stored(
-                counted.stream().flatMap(t -> blocks.blocks(t).live().stream()).mapToLong(bytes).sum(),
+                counted.stream()
+                        .flatMap(t -> blocks.blocks(t).live().stream())
+                        .mapToLong(bytes)
+                        .sum(),
                 isCommon ? common : own,
                 ofAll,
                 live.stream().map(BlockMeta::startTime).min(Comparator.naturalOrder()));

@@ -19,24 +19,28 @@ final class TempoTwoLog {
 
     private TempoTwoLog() {}
 
-    /**
-     * A warning, if there are such spans.
-     */
+    /** A warning, if there are such spans. */
     static Optional<String> warning(LoadedConfig loaded) {
         Config config = loaded.config();
         Path folder = Path.of(loaded.effective().text("storage.trace.wal.path"));
         long open =
                 FileTrees.children(folder)
                         .filter(block -> block.getFileName().toString().matches(BLOCK))
-                        .filter(block -> hasSpans(block) || FileTrees.children(block).anyMatch(TempoTwoLog::hasSpans))
+                        .filter(
+                                block ->
+                                        hasSpans(block)
+                                                || FileTrees.children(block)
+                                                        .anyMatch(TempoTwoLog::hasSpans))
                         .count();
         // Our own complete blocks look the same.
         long complete =
-                folder.equals(config.liveStore().wal().path()) ? 0 : FileTrees.children(folder.resolve("blocks"))
-                        .flatMap(FileTrees::children)
-                        .filter(block -> Files.exists(block.resolve("meta.json")))
-                        .filter(block -> !Files.exists(block.resolve("flushed")))
-                        .count();
+                folder.equals(config.liveStore().wal().path())
+                        ? 0
+                        : FileTrees.children(folder.resolve("blocks"))
+                                .flatMap(FileTrees::children)
+                                .filter(block -> Files.exists(block.resolve("meta.json")))
+                                .filter(block -> !Files.exists(block.resolve("flushed")))
+                                .count();
         if (open + complete == 0) {
             return Optional.empty();
         }
@@ -46,6 +50,8 @@ final class TempoTwoLog {
     }
 
     private static boolean hasSpans(Path file) {
-        return Files.isRegularFile(file) && file.toFile().length() > EMPTY_BYTES && !file.endsWith("meta.json");
+        return Files.isRegularFile(file)
+                && file.toFile().length() > EMPTY_BYTES
+                && !file.endsWith("meta.json");
     }
 }

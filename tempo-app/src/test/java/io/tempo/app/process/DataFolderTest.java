@@ -29,7 +29,9 @@ final class DataFolderTest {
 
     @Test
     void onlyUnflushedSpansOfTempoTwoAreWarnedOf() throws IOException {
-        LoadedConfig loaded = ConfigLoader.loadYaml("t", "storage: {trace: {wal: {path: '%s'}}}".formatted(folder));
+        LoadedConfig loaded =
+                ConfigLoader.loadYaml(
+                        "t", "storage: {trace: {wal: {path: '%s'}}}".formatted(folder));
         String head = UUID.randomUUID() + "+single-tenant+vParquet4/";
         write(head + "meta.json", 200);
         write(head + "0000000001", 0);

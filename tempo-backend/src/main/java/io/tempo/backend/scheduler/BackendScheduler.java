@@ -188,7 +188,9 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         } catch (LeaseLostException e) {
             active = null;
             context.metrics().idle();
-            LOG.warn("lost the backend-scheduler lease, now on standby: {}", FileFailure.describe(e));
+            LOG.warn(
+                    "lost the backend-scheduler lease, now on standby: {}",
+                    FileFailure.describe(e));
         }
     }
 
@@ -393,7 +395,9 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
                     + shared.currentHolder().orElse("none yet")
                     + "\n";
         } catch (IOException e) {
-            return "Cannot determine the active backend-scheduler: " + FileFailure.describe(e) + "\n";
+            return "Cannot determine the active backend-scheduler: "
+                    + FileFailure.describe(e)
+                    + "\n";
         }
     }
 
@@ -418,7 +422,9 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
             try {
                 local.deregister(state);
             } catch (IOException e) {
-                LOG.warn("the next redaction will wait for this process: {}", FileFailure.describe(e));
+                LOG.warn(
+                        "the next redaction will wait for this process: {}",
+                        FileFailure.describe(e));
             }
         }
     }

@@ -99,7 +99,10 @@ public final class BlockIndexer {
                     return new BlockJobResult.Indexed(made, "");
                 }
                 errors.increment();
-                problem = e instanceof IOException ? String.valueOf(FileFailure.describe(e)) : e.toString();
+                problem =
+                        e instanceof IOException
+                                ? String.valueOf(FileFailure.describe(e))
+                                : e.toString();
                 LOG.debug("index job {} of tenant {} failed", job.id(), job.tenant(), e);
             }
         }

@@ -137,7 +137,9 @@ public final class BlockRewriter {
                     source = readsAll ? spools.register(new SpooledSource(source, pace)) : source;
                     inputs.add(BlockReader.open(input, source, cache));
                 } catch (IOException e) {
-                    return failure(e, new BlockJobResult.Damaged(input.blockId(), FileFailure.describe(e)));
+                    return failure(
+                            e,
+                            new BlockJobResult.Damaged(input.blockId(), FileFailure.describe(e)));
                 }
             }
             return switch (job.operation()) {
@@ -242,7 +244,9 @@ public final class BlockRewriter {
                 found += count(input, filter);
             } catch (IOException e) {
                 return failure(
-                        e, new BlockJobResult.Damaged(input.meta().blockId(), FileFailure.describe(e)));
+                        e,
+                        new BlockJobResult.Damaged(
+                                input.meta().blockId(), FileFailure.describe(e)));
             }
         }
         return new BlockJobResult.Unchanged(found);
@@ -262,7 +266,9 @@ public final class BlockRewriter {
                         });
             } catch (IOException e) {
                 return failure(
-                        e, new BlockJobResult.Damaged(input.meta().blockId(), FileFailure.describe(e)));
+                        e,
+                        new BlockJobResult.Damaged(
+                                input.meta().blockId(), FileFailure.describe(e)));
             }
         }
         if (!found.isEmpty()) {

@@ -63,7 +63,9 @@ class JarTest {
                 ChildTempo.start(
                         folder,
                         arguments ->
-                                ChildJvm.of(Launcher.class, arguments).classPath(JAR.toString()).environment(Map.of("XDG_CACHE_HOME", "none")))) {
+                                ChildJvm.of(Launcher.class, arguments)
+                                        .classPath(JAR.toString())
+                                        .environment(Map.of("XDG_CACHE_HOME", "none")))) {
             if (OS.LINUX.isCurrentOs()) {
                 // The server has replaced the launcher.
                 assertThat(ProcessHandle.of(tempo.pid()).orElseThrow().children()).isEmpty();

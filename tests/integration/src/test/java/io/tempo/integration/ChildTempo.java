@@ -81,11 +81,12 @@ public final class ChildTempo implements AutoCloseable {
         return client;
     }
 
-    /** Its output so far. */
+    /** The ID of the process that was started. */
     public long pid() {
         return process.pid();
     }
 
+    /** Its output so far. */
     public String output() {
         return process.output();
     }

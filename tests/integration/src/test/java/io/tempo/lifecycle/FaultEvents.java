@@ -160,7 +160,11 @@ final class FaultEvents {
     void deleteFolderOfLog() {
         model.runFor(Duration.ofMinutes(10));
         model.senders.push();
-        model.deployment.processes().getFirst().machine().restore(new Machine.Snapshot(Map.of(), Map.of()));
+        model.deployment
+                .processes()
+                .getFirst()
+                .machine()
+                .restore(new Machine.Snapshot(Map.of(), Map.of()));
         model.senders.retryNoEarlierRequest();
         model.runFor(Duration.ofMinutes(2));
     }

@@ -156,7 +156,9 @@ public final class Retention {
         } catch (IOException e) {
             context.metrics().retentionErrors.increment();
             LOG.warn(
-                    "restoring blocks of tenant {} failed, will retry: {}", tenant, FileFailure.describe(e));
+                    "restoring blocks of tenant {} failed, will retry: {}",
+                    tenant,
+                    FileFailure.describe(e));
         }
     }
 

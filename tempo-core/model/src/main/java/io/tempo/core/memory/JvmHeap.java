@@ -61,7 +61,8 @@ final class JvmHeap implements Heap, HeapTrimmer.HeapSize {
 
     @Override
     public long allocatedBytes() {
-        return ManagementFactory.getPlatformMXBean(ThreadMXBean.class).getTotalThreadAllocatedBytes();
+        return ManagementFactory.getPlatformMXBean(ThreadMXBean.class)
+                .getTotalThreadAllocatedBytes();
     }
 
     @Override

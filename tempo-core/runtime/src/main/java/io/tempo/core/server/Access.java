@@ -44,7 +44,8 @@ public enum Access implements Function<HttpService, HttpService> {
 
     /**
      * Shows or controls the whole process: requires the admin role, with multitenancy for all
-     * tenants. A link on any page can cause a GET, so a route that changes something must not accept that method.
+     * tenants. A link on any page can cause a GET, so a route that changes something must not
+     * accept that method.
      */
     OPERATOR,
 

@@ -130,7 +130,7 @@ public final class Gate implements DecoratingHttpServiceFunction {
             warnings.warn(
                     "host",
                     "refused a request for a host name that is not local; behind a proxy, add its"
-                        + " name to server.allowed_hosts");
+                            + " name to server.allowed_hosts");
             return refuse(
                     request,
                     "host",

@@ -223,7 +223,8 @@ class GateTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aTenantsAdminOperatesTheProcessOnlyWithoutMultitenancy(boolean multitenancy) throws IOException {
+    void aTenantsAdminOperatesTheProcessOnlyWithoutMultitenancy(boolean multitenancy)
+            throws IOException {
         start("{multitenancy_enabled: %s, auth: {tokens_file: FILE}}".formatted(multitenancy));
         assertThat(post(Access.OPERATOR, bearer("ops"))).startsWith(multitenancy ? "403" : "200");
     }

@@ -42,8 +42,9 @@ final class ChangedDefaults {
                     RECEIVERS
                             + " is not set, so only OTLP is received, and only on localhost. Tempo"
                             + " 2 also received Jaeger, up to 2.6 on all interfaces: name the"
-                            + " receivers, each with an endpoint, such as receivers: {otlp: {protocols:"
-                            + " {grpc: {endpoint: '0.0.0.0:4317'}, http: {endpoint: '0.0.0.0:4318'}}}}");
+                            + " receivers, each with an endpoint, such as receivers: {otlp:"
+                            + " {protocols: {grpc: {endpoint: '0.0.0.0:4317'}, http: {endpoint:"
+                            + " '0.0.0.0:4318'}}}}");
         }
         return warnings;
     }

@@ -245,7 +245,10 @@ public final class ConfigMigration {
             throw ConfigException.of(
                     value.position(),
                     from,
-                    "differs from " + to + (to.endsWith("key") ? "" : ", which is " + present) + "; remove one of them");
+                    "differs from "
+                            + to
+                            + (to.endsWith("key") ? "" : ", which is " + present)
+                            + "; remove one of them");
         }
         tree.put(to, value);
         notes.add("moved " + from + " to " + to);

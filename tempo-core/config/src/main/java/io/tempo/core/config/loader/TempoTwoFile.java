@@ -27,7 +27,10 @@ record TempoTwoFile(YamlNode.Mapping root, List<ConfigProblem> warnings) {
      * @throws ConfigException with the lines to add or to change
      */
     static Optional<TempoTwoFile> convert(
-            String source, YamlNode.Mapping written, List<CommandLine.Setting> flags, ConfigProblem reason) {
+            String source,
+            YamlNode.Mapping written,
+            List<CommandLine.Setting> flags,
+            ConfigProblem reason) {
         Optional<ConfigMigration.Converted> converted = ConfigMigration.convert(written);
         if (converted.isEmpty()) {
             return Optional.empty();
@@ -41,9 +44,12 @@ record TempoTwoFile(YamlNode.Mapping root, List<ConfigProblem> warnings) {
                     "only monolithic mode starts with a file of Tempo 2, and the target is %s. For a single process, set target: all. Otherwise run tempo config migrate FILE, and see docs/deployment-modes.md"
                             .formatted(target));
         }
-        if (ConfigMigration.hasRing(before) && YamlTree.text(before.get("peers.enabled")).isEmpty()) {
+        if (ConfigMigration.hasRing(before)
+                && YamlTree.text(before.get("peers.enabled")).isEmpty()) {
             refusals.add(
-                    "this file of Tempo 2 has a ring, which no longer joins instances, so each would miss the others' recent spans. For replicas, add peers: {enabled: true}; for a single instance, peers: {enabled: false}");
+                    "this file of Tempo 2 has a ring, which no longer joins instances, so each"
+                        + " would miss the others' recent spans. For replicas, add peers: {enabled:"
+                        + " true}; for a single instance, peers: {enabled: false}");
         }
         for (String receiver : ChangedDefaults.receivers(after, true)) {
             refusals.add(receiver + ". A file of Tempo 2 must state the address");
@@ -56,11 +62,14 @@ record TempoTwoFile(YamlNode.Mapping root, List<ConfigProblem> warnings) {
         }
         List<String> warnings = new ArrayList<>();
         warnings.add(
-                "this configuration of Tempo 2 is converted in memory. To keep the result, run: tempo config migrate FILE");
+                "this configuration of Tempo 2 is converted in memory. To keep the result, run:"
+                    + " tempo config migrate FILE");
         warnings.addAll(converted.get().notes());
         warnings.addAll(ChangedDefaults.others(after));
         warnings.add(
-                "Tempo 2's compactor must have stopped, also that within a monolithic Tempo 2: this server does not notice it, and both would compact and delete the same blocks");
+                "Tempo 2's compactor must have stopped, also that within a monolithic Tempo 2: this"
+                    + " server does not notice it, and both would compact and delete the same"
+                    + " blocks");
         return Optional.of(new TempoTwoFile(converted.get().root(), at(file, warnings)));
     }
 

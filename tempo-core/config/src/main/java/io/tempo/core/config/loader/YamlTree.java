@@ -117,7 +117,10 @@ final class YamlTree {
         List<YamlNode.Entry> nodes = new ArrayList<>();
         entries.forEach(
                 (key, value) -> {
-                    Position at = value instanceof YamlNode.Scalar moved && moved.position().line() > 0 ? moved.position() : added;
+                    Position at =
+                            value instanceof YamlNode.Scalar moved && moved.position().line() > 0
+                                    ? moved.position()
+                                    : added;
                     at = positions.getOrDefault(key, at);
                     nodes.add(new YamlNode.Entry(at, key, node(value, at)));
                 });
@@ -127,7 +130,8 @@ final class YamlTree {
     private static YamlNode node(Object value, Position at) {
         return switch (value) {
             case YamlTree tree -> tree.toNode(at);
-            case List<?> items -> new YamlNode.Sequence(at, items.stream().map(item -> node(item, at)).toList());
+            case List<?> items ->
+                    new YamlNode.Sequence(at, items.stream().map(item -> node(item, at)).toList());
             default -> (YamlNode) value;
         };
     }

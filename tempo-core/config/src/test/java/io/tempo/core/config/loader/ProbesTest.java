@@ -96,7 +96,8 @@ class ProbesTest {
             arguments.add("-querier.frontend-address=localhost:9095");
         }
 
-        if (probe.accepted && !REFUSED_AT_ONCE_HERE.contains(probe.id)) {
+        // Here durations may have days.
+        if ((probe.accepted && !REFUSED_AT_ONCE_HERE.contains(probe.id)) || probe.id.equals("duration-days-go")) {
             LoadedConfig loaded = ConfigLoader.load(arguments, probe.environment);
             assertThat(loaded.mode()).isEqualTo(LoadedConfig.Mode.VERIFY);
             assertThat(loaded.warnings()).hasSizeGreaterThanOrEqualTo(probe.warnings);

@@ -31,7 +31,9 @@ final class TeamServerTest {
 
     @Test
     void fileListsTheChangedDefaultsThatItDoesNotSet() {
-        assertThat(ConfigLoader.loadYaml("t", "server: {grpc_listen_address: localhost}").defaultsChangedByFile())
+        assertThat(
+                        ConfigLoader.loadYaml("t", "server: {grpc_listen_address: localhost}")
+                                .defaultsChangedByFile())
                 .contains(
                         "server.http_listen_address: all interfaces instead of localhost",
                         "distributor.exceptions_from_logs: false instead of true")
@@ -43,6 +45,7 @@ final class TeamServerTest {
         LoadedConfig loaded = ConfigLoader.load(List.of("-auth.enabled"));
         assertThat(loaded.config().multitenancyEnabled()).isTrue();
         assertThat(loaded.warnings().toString()).contains("asks for no token", "-auth.tokens-file");
-        assertThat(ConfigLoader.load(List.of("-auth.enabled", "-auth.tokens-file=t")).warnings()).isEmpty();
+        assertThat(ConfigLoader.load(List.of("-auth.enabled", "-auth.tokens-file=t")).warnings())
+                .isEmpty();
     }
 }

@@ -41,7 +41,8 @@ final class TempoTwoFileTest {
     void fileIsConvertedWithItsRetentionAndEachChangeIsReportedOnce() throws IOException {
         LoadedConfig loaded = load(OLD + RECEIVERS + "ingester: {}", "-mem-ballast-size-mbs=1024");
         assertThat(loaded.config().backendWorker().compaction().blockRetention()).hasHours(48);
-        assertThat(loaded.positions().get("backend_worker.compaction.block_retention").line()).isOne();
+        assertThat(loaded.positions().get("backend_worker.compaction.block_retention").line())
+                .isOne();
         assertThat(loaded.config().liveStore().wal().path()).hasToString("/d/wal/live-store");
         assertThat(loaded.warnings().toString())
                 .containsOnlyOnce("moved compactor.compaction.block_retention")
@@ -53,7 +54,12 @@ final class TempoTwoFileTest {
     @Test
     void variablesAreExpandedBeforeTheConversion() throws IOException {
         String yaml = "compactor:\n  compaction:\n    block_retention: ${KEEP}\n" + RECEIVERS;
-        assertThat(load(yaml, "-config.expand-env").config().backendWorker().compaction().blockRetention())
+        assertThat(
+                        load(yaml, "-config.expand-env")
+                                .config()
+                                .backendWorker()
+                                .compaction()
+                                .blockRetention())
                 .isEqualTo(Duration.ofHours(72));
     }
 
@@ -96,7 +102,8 @@ final class TempoTwoFileTest {
                 peers: {enabled: false}
                 distributor: {receivers: {otlp: {protocols: {http: }}}}
                 """;
-        assertThat(load(OLD + yaml, "-distributor.receivers.otlp.http.endpoint=:4318").warnings()).isNotEmpty();
+        assertThat(load(OLD + yaml, "-distributor.receivers.otlp.http.endpoint=:4318").warnings())
+                .isNotEmpty();
     }
 
     @Test
@@ -107,17 +114,22 @@ final class TempoTwoFileTest {
                         overrides: {enable_legacy_overrides: true, max_traces_per_user: 1}
                         storage: {trace: {backend: local, wal: {path: /d/wal}}}
                         """);
-        assertThat(loaded.config().liveStore().wal().path()).hasToString("/var/tempo/live-store/traces");
+        assertThat(loaded.config().liveStore().wal().path())
+                .hasToString("/var/tempo/live-store/traces");
     }
 
     @Test
     void typingErrorInABlockWithoutEffectIsNoSignOfTempoTwo() {
-        assertThatThrownBy(() -> load(RECEIVERS + "memberlist: {bind_prot: 1}")).hasMessageContaining("unknown key");
+        assertThatThrownBy(() -> load(RECEIVERS + "memberlist: {bind_prot: 1}"))
+                .hasMessageContaining("unknown key");
     }
 
     @Test
     void runtimeFileIsConvertedToo() throws IOException {
-        OverridesConfig config = load(OLD + RECEIVERS + "overrides: {per_tenant_override_config: o}").config().overrides();
+        OverridesConfig config =
+                load(OLD + RECEIVERS + "overrides: {per_tenant_override_config: o}")
+                        .config()
+                        .overrides();
         String limits = "overrides: {a: {max_traces_per_user: 7, max_search_bytes_per_trace: 1}}";
         assertThat(TenantLimits.parse("o", limits, config, false).warnings().toString())
                 .contains("removed overrides.a.max_search_bytes_per_trace");

@@ -54,7 +54,10 @@ final class StoredBlockSink implements BlockSink {
         try {
             objects.put(BlockStore.key(tenant, block, BlockStore.META_COPY), meta);
         } catch (IOException e) {
-            LOG.warn("block {} is stored without a copy of its meta: {}", block, FileFailure.describe(e));
+            LOG.warn(
+                    "block {} is stored without a copy of its meta: {}",
+                    block,
+                    FileFailure.describe(e));
         }
     }
 
@@ -66,7 +69,10 @@ final class StoredBlockSink implements BlockSink {
         try {
             last.giveUp();
         } catch (IOException e) {
-            LOG.warn("deleting the files of unfinished block {} failed: {}", block, FileFailure.describe(e));
+            LOG.warn(
+                    "deleting the files of unfinished block {} failed: {}",
+                    block,
+                    FileFailure.describe(e));
         }
     }
 }
