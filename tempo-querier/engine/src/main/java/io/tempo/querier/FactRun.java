@@ -14,7 +14,6 @@ import io.tempo.querier.facts.FindSpansWithoutFacts;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.job.Answer;
-import io.tempo.querier.job.FactTask;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobResult;
 
@@ -26,9 +25,9 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** One job that answers a query on rows. For one thread. */
+/** One job that answers a query on facts. For one thread. */
 final class FactRun {
-    /** Of the spans in memory that have no rows yet, those that start later are left alone. */
+    /** Facts are not built for spans in memory that start more than this long after the window. */
     private static final long LATER_SECONDS = 3;
 
     private static final long SECOND = 1_000_000_000;
@@ -64,15 +63,14 @@ final class FactRun {
 
     /** Answers a task; {@code visits} gives it the sources of its job. */
     static JobResult of(
-            Job job,
-            FactTask task,
+            Job.Facts job,
             JobResources resources,
             ScanScheduler scheduler,
             Consumer<FactRun> visits) {
         long salt = FactSource.saltOf(job.tenant());
         Context context =
                 new Context(resources, scheduler, salt, new SearchStats(), new HashMap<>());
-        FactRun run = new FactRun(task.question(), context);
+        FactRun run = new FactRun(job.task().question(), context);
         visits.accept(run);
         return new JobResult(
                 new Answer.Rows(run.answer.build()),
@@ -87,15 +85,15 @@ final class FactRun {
     }
 
     void visit(RecentPart part, Function<LivePart, List<SegmentSlice>> pieces) {
-        ReadWindow extent = question.extent();
-        if (part.endNanos() / SECOND < extent.startSecond() - extent.reachSeconds()
-                || part.startNanos() / SECOND > extent.endSecond() + extent.reachSeconds()) {
+        ReadWindow window = question.window();
+        if (part.endNanos() / SECOND < window.startSecond() - window.reachSeconds()
+                || part.startNanos() / SECOND > window.endSecond() + window.reachSeconds()) {
             return;
         }
         switch (part.readable()) {
             case BlockPart block -> visit(block, 0, block.rowGroupCount());
             case LivePart live -> {
-                long latest = (extent.endSecond() + 1 + LATER_SECONDS) * SECOND;
+                long latest = (window.endSecond() + 1 + LATER_SECONDS) * SECOND;
                 pieces.apply(live).forEach(piece -> answer(new SliceFacts(piece, latest, context)));
             }
         }

@@ -48,10 +48,10 @@ import java.util.stream.IntStream;
  */
 final class ScanPlanner {
 
-    /** Traces are few if they are at most one in so many. */
+    /** Single traces are read instead of whole columns if at most one in this many is needed. */
     private static final int FEW = 24;
 
-    /** A filter is tried if it passes at most so many spans for each trace. */
+    /** A filter is tried if it passes at most this many spans for each trace. */
     private static final double MAX_PROBED_ROWS = 2;
 
     private final Task.OfTables<?> task;
@@ -186,7 +186,8 @@ final class ScanPlanner {
                 traces.isEmpty() ? List.<TraceCopyFile>of() : index.copyFiles(job)) {
             if (copyFile.rowGroup() == rowGroup
                     && traces.stream().allMatch(row -> copyFile.positionOf(row) >= 0)) {
-                return Optional.of(new Copied(copyFile, traces, step + ", read from the excerpt"));
+                return Optional.of(
+                        new Copied(copyFile, traces, step + ", read from the trace copies"));
             }
         }
         return areFew(traces, table) ? Optional.of(new Few(traces, step)) : Optional.empty();

@@ -1,5 +1,6 @@
 package io.tempo.querier.facts;
 
+import io.tempo.core.split.SourceId;
 import io.tempo.querier.facts.join.FragmentJoin;
 
 import java.util.ArrayList;
@@ -11,10 +12,11 @@ abstract class FragmentReducer<R> implements JoinQuery.Reducer<R> {
     private final List<FragmentJoin.SourceRows> sources = new ArrayList<>();
 
     @Override
-    public long add(int source, long salt, FactResult rows) {
-        sources.add(new FragmentJoin.SourceRows(source, salt, rows.fragments()));
+    public long add(int source, long salt, FactResult facts) {
+        sources.add(
+                new FragmentJoin.SourceRows(new SourceId.InJob(source), salt, facts.fragments()));
         // The join takes about as much as the rows.
-        return 2 * rows.fragments().memoryBytes();
+        return 2 * facts.fragments().memoryBytes();
     }
 
     @Override

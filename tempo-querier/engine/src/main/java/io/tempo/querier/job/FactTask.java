@@ -10,7 +10,7 @@ import io.tempo.querier.facts.FactQueryCodec;
 
 import java.util.function.Supplier;
 
-/** Answers a query of the diagnosis from the rows of a source. Immutable. */
+/** Answers a query of the diagnosis from the facts of a source. Immutable. */
 public final class FactTask implements Task<Answer.Rows> {
     private final FactQuery question;
     private final long queryStartNanos;
@@ -47,7 +47,7 @@ public final class FactTask implements Task<Answer.Rows> {
      * Returns the key under which results are cached: a digest of the serialized query, which is
      * all that a querier knows of it. The query itself can hold megabytes of Bloom filters.
      */
-    public Object key() {
-        return digest.get();
+    public TaskKey key() {
+        return TaskKey.of(digest.get());
     }
 }

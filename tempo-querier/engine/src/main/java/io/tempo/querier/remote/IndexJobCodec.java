@@ -55,7 +55,7 @@ final class IndexJobCodec {
                                     .setOfSpanStarts(
                                             match.window().overlap()
                                                     == IndexSearch.Overlap.SPAN_STARTS)
-                                    .setCondition(IndexPredicateCodec.encode(match.condition()))
+                                    .setCondition(IndexPredicateCodec.encode(match.predicate()))
                                     .setFindsStripes(match.findsStripes())
                                     .setFindsDurations(match.findsDurations()));
             case IndexQuery.Rollups rollups ->
@@ -76,8 +76,8 @@ final class IndexJobCodec {
     }
 
     /** Wraps the task of a scan, so that the codecs of jobs and results can carry it. */
-    static Job jobWith(Task<?> task, TenantId tenant) {
-        return new Job(tenant, task, new Scope.Places(List.of(), List.of()));
+    static Job jobWith(Task.OfTables<?> task, TenantId tenant) {
+        return new Job.Scan(tenant, task, new Scope.Places(List.of(), List.of()));
     }
 
     private static IndexMessage.Builder encode(SumsQuery<?> query, IndexMessage.Builder message) {
@@ -86,7 +86,7 @@ final class IndexJobCodec {
                     message.setCounts(
                             IndexMessage.Counts.newBuilder()
                                     .setStored(encode(counts.stored()))
-                                    .setPlan(encode(counts.plan()))
+                                    .setPlan(encode(counts.spec()))
                                     .setFromSecond(counts.fromSecond())
                                     .setToSecond(counts.toSecond()));
             case SumsQuery.Routes routes ->
@@ -101,12 +101,12 @@ final class IndexJobCodec {
         };
     }
 
-    private static IndexMessage.Plan.Builder encode(CountSpec plan) {
+    private static IndexMessage.Plan.Builder encode(CountSpec spec) {
         return IndexMessage.Plan.newBuilder()
-                .setStartSecond(plan.startSecond())
-                .setEndSecond(plan.endSecond())
-                .setStepSeconds(plan.stepSeconds())
-                .addAllKinds(plan.kinds().stream().map(Enum::name).sorted().toList());
+                .setStartSecond(spec.startSecond())
+                .setEndSecond(spec.endSecond())
+                .setStepSeconds(spec.stepSeconds())
+                .addAllKinds(spec.kinds().stream().map(Enum::name).sorted().toList());
     }
 
     /**

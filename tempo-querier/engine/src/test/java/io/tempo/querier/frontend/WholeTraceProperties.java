@@ -78,7 +78,8 @@ final class WholeTraceProperties {
 
     @Property(tries = 16, shrinking = ShrinkingMode.OFF)
     @FullSuite
-    void whereverThePartsAre(@ForAll long seed, @ForAll boolean inCluster) throws Exception {
+    void resultsDoNotDependOnWhereFragmentsAreStored(@ForAll long seed, @ForAll boolean inCluster)
+            throws Exception {
         Random random = new Random(seed);
         CutTraces data = new CutTraces(random);
         boolean repeats = random.nextInt(3) == 0;
@@ -226,12 +227,17 @@ final class WholeTraceProperties {
                 querier ->
                         (job, control) ->
                                 querier.run(
-                                        job.task() instanceof Task.FindSplit find
-                                                ? new Job(
+                                        job
+                                                        instanceof
+                                                        Job.FindSplit(
+                                                                _,
+                                                                Task.FindSplit find,
+                                                                Scope.Shares sources)
+                                                ? new Job.FindSplit(
                                                         TENANT,
                                                         new Task.FindSplit(
                                                                 find.targets(), 5, find.range()),
-                                                        job.scope())
+                                                        sources)
                                                 : job,
                                         control);
         try (IndexKit.Server server = kit.server()) {

@@ -144,7 +144,7 @@ class SpreadScansTest {
                         List.of(),
                         0,
                         HashRange.ALL);
-        return new Job(tenant, FrontendKit.search("{}", 1), new Scope.StoredBlock(meta, 0, 1));
+        return new Job.Scan(tenant, FrontendKit.search("{}", 1), new Scope.StoredBlock(meta, 0, 1));
     }
 
     @Test
@@ -182,7 +182,7 @@ class SpreadScansTest {
     }
 
     @Test
-    void aMemberWhoseStoreHangsIsGivenUp() throws Exception {
+    void memberWithAHangingStoreTimesOut() throws Exception {
         scan(SpreadScansTest::hang, other, Member.PROTOCOL, Duration.ofMillis(200));
 
         assertThat(scannedHere).isEqualTo(blocks);

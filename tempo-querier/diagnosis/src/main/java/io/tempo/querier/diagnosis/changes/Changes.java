@@ -14,14 +14,15 @@ import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.Operation;
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.HighCardinalityNames;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
-import io.tempo.querier.diagnosis.traces.SampleLimit;
 import io.tempo.querier.diagnosis.traces.ServiceNames;
+import io.tempo.querier.facts.ReportNumbers;
+import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.plan.SampleLimit;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -36,9 +37,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Finds what changed between the current traces and a baseline. It samples both selections, merges
- * the samples into a {@link CallTree}, and ranks the {@link Differences} in that tree. Not
- * thread-safe.
+ * Finds what changed between the current traces and a baseline. It samples both filters, merges the
+ * samples into a {@link CallTree}, and ranks the {@link Differences} in that tree. Not thread-safe.
  */
 public final class Changes {
 
@@ -70,8 +70,8 @@ public final class Changes {
     private final ExampleSpans examples = new ExampleSpans();
 
     /**
-     * Counts, samples and compares two selections. See {@link ComparedSamples} for traces that are
-     * in both.
+     * Counts, samples and compares two filters. See {@link ComparedSamples} for traces that are in
+     * both.
      */
     public static Changes between(
             DiagnosisSession session, DiagnosisFilter current, DiagnosisFilter baseline)
@@ -84,7 +84,7 @@ public final class Changes {
             throws InterruptedException {
         // A short side that is read completely would take the jobs that the long side needs.
         boolean isUneven = session.isLong(current) != session.isLong(baseline);
-        return isUneven ? SampleLimit.COMPARED.forced() : SampleLimit.COMPARED;
+        return isUneven ? ReadBudget.COMPARED_SAMPLE.forced() : ReadBudget.COMPARED_SAMPLE;
     }
 
     /** As the other {@code between}, with another limit on the blocks that each side reads. */
@@ -113,8 +113,10 @@ public final class Changes {
                 all.during(baseline.startSeconds(), baseline.endSeconds(), kinds));
     }
 
-    private Changes(FilteredTraces ofCurrent, FilteredTraces ofBaseline)
+    private Changes(FilteredTraces currentTraces, FilteredTraces baselineTraces)
             throws InterruptedException {
+        FilteredTraces ofCurrent = currentTraces.withoutErrorDetails();
+        FilteredTraces ofBaseline = baselineTraces.withoutErrorDetails();
         sides = ComparedSamples.of(ofCurrent, ofBaseline);
         DiagnosisFilter current = sides.current();
         DiagnosisFilter baseline = sides.baseline();
@@ -314,7 +316,7 @@ public final class Changes {
     }
 
     private static ChangeReport.Side side(SampledRequests traffic) {
-        DiagnosisFilter selection = traffic.population().selection();
+        DiagnosisFilter filter = traffic.population().filter();
         Collection<WeightedTrace> traces = traffic.traces();
         ToDoubleFunction<WeightedTrace> millis =
                 one -> ReportNumbers.millis(one.details().request().getDurationNanos());
@@ -325,9 +327,9 @@ public final class Changes {
                         .sorted(Comparator.comparingLong(TraceMatch::durationNanos))
                         .toList();
         return new ChangeReport.Side(
-                selection.query(),
-                selection.startSeconds() * 1000,
-                selection.endSeconds() * 1000,
+                filter.query(),
+                filter.startSeconds() * 1000,
+                filter.endSeconds() * 1000,
                 traffic.size(),
                 traffic.storedTraces(),
                 traffic.failedShare(),

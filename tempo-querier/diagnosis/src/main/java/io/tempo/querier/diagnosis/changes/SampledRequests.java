@@ -9,13 +9,13 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.tempopb.TraceCall;
 import io.tempo.querier.diagnosis.IncompleteTraces;
 import io.tempo.querier.diagnosis.Operation;
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.SampleSize;
 import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.diagnosis.traces.StratifiedSampler;
 import io.tempo.querier.facts.Count;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.Collection;
 import java.util.HashSet;
@@ -85,9 +85,9 @@ final class SampledRequests {
                 .countTable()
                 .of(CountKey.Kind.REQUEST)
                 .forEach(
-                        (stratum, tally) ->
-                                counts[stratum.outcome() == Outcome.FAILED ? 1 : 0] +=
-                                        stratum.adjustedCount() * (double) tally.count());
+                        (key, histogram) ->
+                                counts[key.outcome() == Outcome.FAILED ? 1 : 0] +=
+                                        key.adjustedCount() * (double) histogram.count());
         // The count of requests can be zero although traces were sampled: a long job belongs to the
         // sample by its end, but to the requests by its start.
         return counts[0] + counts[1] == 0 ? drawnFailures() : counts[1] / (counts[0] + counts[1]);
@@ -142,7 +142,7 @@ final class SampledRequests {
     SampledRequests without(SampledRequests other) throws InterruptedException {
         Set<Long> theirs =
                 other.all.stream().map(WeightedTrace::key).collect(toCollection(HashSet::new));
-        if (population.selection().overlaps(other.population.selection())) {
+        if (population.filter().overlaps(other.population.filter())) {
             theirs.addAll(
                     new AttributeSampler(other.population)
                             .among(all.stream().mapToLong(WeightedTrace::key)));

@@ -5,9 +5,9 @@ import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
 
 import com.google.common.primitives.Doubles;
 
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
 import io.tempo.querier.diagnosis.statistics.RatioScore;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -28,8 +28,8 @@ final class TimeChange {
         /** The time from the end of a producer's span to the start of its consumer's span. */
         QUEUED;
 
-        double of(NodeCalls visit) {
-            return this == SELF ? visit.selfMillisPerCall() : visit.queuedMillisPerCall();
+        double of(NodeCalls calls) {
+            return this == SELF ? calls.selfMillisPerCall() : calls.queuedMillisPerCall();
         }
     }
 

@@ -2,13 +2,13 @@ package io.tempo.querier.diagnosis.map;
 
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
-import io.tempo.querier.diagnosis.ReportNumbers;
 import io.tempo.querier.diagnosis.map.ServiceMap.Edge;
 import io.tempo.querier.diagnosis.map.ServiceMap.Node;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.CallCounts;
 import io.tempo.querier.facts.Count;
+import io.tempo.querier.facts.ReportNumbers;
 
 import java.time.Instant;
 import java.util.ArrayList;
@@ -23,9 +23,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/**
- * Builds the service map of a selection of traces. Not thread-safe; use one builder for each map.
- */
+/** Builds the service map of a filter of traces. Not thread-safe; use one builder for each map. */
 public final class MapBuilder {
     /**
      * Limits the edges of a map, since a crawler calls more hosts than anyone can look at. Edges

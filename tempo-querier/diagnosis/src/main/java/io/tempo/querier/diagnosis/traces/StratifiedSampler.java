@@ -10,6 +10,7 @@ import io.tempo.core.index.facts.TraceFacts;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.search.TraceOrder;
+import io.tempo.core.split.SourceId;
 import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.facts.FactResult;
 import io.tempo.querier.facts.SampleCallTrees;
@@ -88,7 +89,7 @@ public final class StratifiedSampler {
 
     /** A sampled trace, with its spans from each block and the keys of these blocks. */
     private record Drawn(
-            TraceId id, List<CallTreeBuilder.Fragment> fragments, Set<Object> sources) {}
+            TraceId id, List<CallTreeBuilder.Fragment> fragments, Set<SourceId> sources) {}
 
     /**
      * Computes the sampling rates for a population.
@@ -102,12 +103,12 @@ public final class StratifiedSampler {
         this.counts = population.strata().byStratum();
         this.choice = population.choice();
         this.rates = ratesFor(population.strata(), favoured);
-        CountedRange range = population.range();
-        JoinedSplitTraces known = range.joined();
+        FactReader reader = population.reader();
+        JoinedSplitTraces known = reader.joined();
         this.sampled =
                 new SelectSplitTraces.Sampled(
-                        rates, population.plan(), known.listed().orphans().haveRandomIds());
-        this.joined = known.with(range, choice, sampled, Integer.MAX_VALUE);
+                        rates, population.spec(), known.listing().orphans().haveRandomIds());
+        this.joined = known.with(reader, choice, sampled, Integer.MAX_VALUE);
     }
 
     private SamplingRates ratesFor(StratumSizes all, Set<Long> favoured) {
@@ -116,7 +117,7 @@ public final class StratifiedSampler {
         double fitting = Math.max(MIN_TRACES, (double) spans * traces / Math.max(1, all.spans()));
         double scale =
                 Math.min(1, fitting / Math.min(traces, TRACES + 2 * FURTHER_TRACES))
-                        / choice.extent().share();
+                        / choice.window().share();
         double base = Math.min(TRACES, traces) * scale / traces;
         Map<Long, Double> byStratum =
                 new HashMap<>(
@@ -161,11 +162,11 @@ public final class StratifiedSampler {
         long[] bytes = {0};
         HashIndex split = drawSplit();
         population
-                .range()
+                .reader()
                 .ask(
                         new SampleCallTrees(
                                 new SelectedTraces(
-                                        choice.extent(),
+                                        choice.window(),
                                         choice.filter(),
                                         choice.split(),
                                         new HashIndex(0),
@@ -205,18 +206,18 @@ public final class StratifiedSampler {
 
     private double blockWeightOf(long key, Drawn trace) {
         return joined.find(key) < 0
-                ? population.range().weightOf(trace.sources.iterator().next())
-                : population.range().weightOf(joined.get(joined.find(key)));
+                ? population.readPlan().weightOf(trace.sources.iterator().next())
+                : population.readPlan().weightOf(joined.get(joined.find(key)));
     }
 
     private HashIndex drawSplit() {
         HashIndex keys = new HashIndex(0);
         for (int number = 0; number < joined.size(); number++) {
-            if (joined.overlaps(number, population.selection())
+            if (joined.overlaps(number, population.filter())
                     && choice.selects(joined.key(number))) {
                 JoinedTrace trace = joined.get(number);
-                if (population.range().weightOf(trace) > 0
-                        && sampled.test(joined.key(number), trace, choice.extent())) {
+                if (population.readPlan().weightOf(trace) > 0
+                        && sampled.test(joined.key(number), trace, choice.window())) {
                     keys.add(joined.key(number));
                 }
             }
@@ -225,20 +226,20 @@ public final class StratifiedSampler {
     }
 
     private static void add(SourceSlice source, FactResult answer, Map<Long, Drawn> drawn) {
-        TraceFacts rows = answer.fragments();
+        TraceFacts facts = answer.fragments();
         PackedColumns ids = answer.list();
         long salt = FactSource.saltOf(source.tenant());
-        for (int row = 0, span = 0; row < rows.size(); span += rows.spanCount(row++)) {
+        for (int row = 0, span = 0; row < facts.size(); span += facts.spanCount(row++)) {
             TraceId id =
                     new TraceId(
                             ids.get(SampleCallTrees.ID_HIGH, row),
                             ids.get(SampleCallTrees.ID_LOW, row));
             Drawn trace =
                     drawn.computeIfAbsent(
-                            rows.hash(row) + salt,
+                            facts.hash(row) + salt,
                             _ -> new Drawn(id, new ArrayList<>(), new HashSet<>()));
-            trace.fragments.add(new CallTreeBuilder.Fragment(rows, row, answer.spans(), span));
-            trace.sources.add(source.key());
+            trace.fragments.add(new CallTreeBuilder.Fragment(facts, row, answer.spans(), span));
+            trace.sources.add(source.id());
         }
     }
 
@@ -257,7 +258,7 @@ public final class StratifiedSampler {
         return Maps.transformValues(
                 strata,
                 stratum -> {
-                    double rate = rates.byStratum().get(stratum) * choice.extent().share();
+                    double rate = rates.byStratum().get(stratum) * choice.window().share();
                     double count = stored.getOrDefault(stratum, 0.0);
                     return rate * count < RELIABLE_TRACES ? 1 / rate : count / drawn.count(stratum);
                 });

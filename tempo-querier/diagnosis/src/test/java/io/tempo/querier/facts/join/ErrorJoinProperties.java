@@ -51,7 +51,7 @@ class ErrorJoinProperties {
     private final Random random = new Random(Seeds.ofRun());
 
     @Test
-    void aSureVerdictIsThatOfTheWholeTrace() throws Exception {
+    void certainAnalysisEqualsThatOfTheWholeTrace() throws Exception {
         SpanSource source = new SpanSource();
         List<Call> trees = new ArrayList<>(rareTrees());
         while (trees.size() < TREES) {
@@ -67,7 +67,7 @@ class ErrorJoinProperties {
         List<Long> sure = split.keySet().stream().filter(tree -> split.get(tree).isSure()).toList();
         List<String> wrong = new ArrayList<>();
         for (long tree : sure) {
-            CountedTrace truth = new WholeTrace(whole.get(tree).rows(), whole.get(tree).row());
+            CountedTrace truth = new WholeTrace(whole.get(tree).facts(), whole.get(tree).row());
             if (!verdictOf(split.get(tree)).equals(verdictOf(truth))) {
                 wrong.add(
                         "%n%s%n  whole: %s%n  split: %s"
@@ -182,7 +182,7 @@ class ErrorJoinProperties {
         List<FragmentJoin.SourceRows> rows = new ArrayList<>();
         source.ask(
                 session -> {
-                    var queries = session.queries();
+                    var queries = session.facts();
                     List<PackedColumns> lists = new ArrayList<>();
                     queries.ask(
                             new ListOrphans(time, false),
@@ -199,14 +199,14 @@ class ErrorJoinProperties {
                             (block, result) ->
                                     rows.add(
                                             new FragmentJoin.SourceRows(
-                                                    block.key(), 0, result.fragments())));
+                                                    block.id(), 0, result.fragments())));
                     return rows;
                 });
         FragmentJoin join = new FragmentJoin(rows);
         Map<Long, JoinedTrace> traces = new HashMap<>();
         for (int number = 0; number < join.size(); number++) {
             JoinedTrace trace = JoinedTrace.of(join.fragments(number));
-            traces.put(trace.rows().second(trace.row()) - START, trace);
+            traces.put(trace.facts().second(trace.row()) - START, trace);
         }
         return traces;
     }

@@ -11,6 +11,7 @@ import io.tempo.core.index.facts.SpanDimensions;
 import io.tempo.core.index.facts.TraceFacts;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.names.OperationNamer;
+import io.tempo.core.split.SourceId;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.traceql.SpanKind;
 import io.tempo.querier.facts.ReadFragments;
@@ -92,14 +93,14 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
 
     /** Returns the trace of all its fragments, with the outcome that follows from their rows. */
     public static JoinedTrace of(List<FragmentJoin.Fragment> fragments) {
-        boolean hasErrors = fragments.stream().anyMatch(one -> one.rows().hasErrors(one.row()));
+        boolean hasErrors = fragments.stream().anyMatch(one -> one.facts().hasErrors(one.row()));
         return new JoinedTrace(
                 fragments, hasErrors ? Judgement.of(fragments, false) : Judgement.NO_ERRORS);
     }
 
     @Override
-    public TraceFacts rows() {
-        return fragments.getFirst().rows();
+    public TraceFacts facts() {
+        return fragments.getFirst().facts();
     }
 
     @Override
@@ -123,7 +124,7 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
      */
     @Override
     public boolean isBackground() {
-        return rows().isBackground(row())
+        return facts().isBackground(row())
                 && fragments.stream()
                         .skip(1)
                         .filter(fragment -> !fragment.isOnlyLogged())
@@ -148,7 +149,7 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
     public int spanCount() {
         int spans = 0;
         for (FragmentJoin.Fragment fragment : fragments) {
-            spans += fragment.rows().spanCount(fragment.row());
+            spans += fragment.facts().spanCount(fragment.row());
         }
         return spans;
     }
@@ -161,7 +162,7 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
      */
     @Override
     public SpanDimensions name() {
-        SpanDimensions own = rows().name(row());
+        SpanDimensions own = facts().name(row());
         if (own != null
                 || fragments.size() < 2
                 || !OperationNamer.isOnlyMethod(top().operation())) {
@@ -177,29 +178,30 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
         return below.top().kind() == SpanKind.SERVER
                         && !OperationNamer.isOnlyMethod(below.top().operation())
                 ? below.top()
-                : below.rows().name(below.row());
+                : below.facts().name(below.row());
     }
 
     private static int topDuration(FragmentJoin.Fragment fragment) {
-        return fragment.rows().boundarySpans(fragment.row()).stream()
+        return fragment.facts().boundarySpans(fragment.row()).stream()
                 .mapToInt(BoundarySpan::duration)
                 .max()
                 .orElse(0);
     }
 
     /** Returns whether this trace's spans in any one block overlap the time range. */
-    public boolean isIn(ReadWindow extent) {
-        return fragments.stream().anyMatch(fragment -> extent.has(fragment.rows(), fragment.row()));
+    public boolean isIn(ReadWindow window) {
+        return fragments.stream()
+                .anyMatch(fragment -> window.has(fragment.facts(), fragment.row()));
     }
 
     /**
      * Returns the key of the one source in which this trace counts if blocks are sampled: that with
      * its first error, by which the blocks were chosen, or else that with its topmost span.
      */
-    public Object countedSource() {
+    public SourceId countedSource() {
         for (FragmentJoin.Fragment fragment :
                 errors().isEmpty() ? List.<FragmentJoin.Fragment>of() : fragments) {
-            if (fragment.rows().errors(fragment.row()).stream()
+            if (fragment.facts().errors(fragment.row()).stream()
                     .anyMatch(error -> error.spanId() == errors().getFirst().spanId())) {
                 return fragment.source().source();
             }
@@ -208,7 +210,7 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
     }
 
     /** Returns the keys of the blocks, segments or partitions that hold spans of this trace. */
-    public List<Object> sources() {
+    public List<SourceId> sources() {
         return fragments.stream().map(fragment -> fragment.source().source()).distinct().toList();
     }
 
@@ -218,6 +220,6 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
      */
     public Stream<ErrorFact> errorsOfFragments() {
         return fragments.stream()
-                .flatMap(fragment -> fragment.rows().errors(fragment.row()).stream());
+                .flatMap(fragment -> fragment.facts().errors(fragment.row()).stream());
     }
 }

@@ -10,6 +10,7 @@ import io.tempo.core.model.HashRange;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.search.TracePosition;
 import io.tempo.core.split.FragmentSource;
+import io.tempo.core.split.SourceId;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SourceSlice;
@@ -99,8 +100,8 @@ final class SplitPlanner {
         }
         List<BlockMeta> blocks =
                 fragmentSources.stream().flatMap(source -> source.stored().stream()).toList();
-        for (IndexPredicate condition : conditions()) {
-            Predicate<BlockMeta> passes = context.selector().mayMeet(blocks, condition);
+        for (IndexPredicate predicate : conditions()) {
+            Predicate<BlockMeta> passes = context.selector().mayMeet(blocks, predicate);
             List<SourceSlice> left =
                     where(source -> source.stored().map(passes::test).orElse(true));
             targets = left.size() < targets.size() ? left : targets;
@@ -128,7 +129,7 @@ final class SplitPlanner {
                 ? List.of()
                 : task.fragmentFilters().stream()
                         .map(IndexPredicates::of)
-                        .filter(condition -> !condition.equals(IndexPredicate.ALWAYS))
+                        .filter(predicate -> !predicate.equals(IndexPredicate.ALWAYS))
                         .limit(MAX_FILTERS)
                         .toList();
     }
@@ -237,8 +238,8 @@ final class SplitPlanner {
     }
 
     private void addJob(List<SourceSlice> targets, HashRange range) {
-        Map<Object, SourceSlice> compared = new LinkedHashMap<>();
-        targets.forEach(target -> compared.put(target.key(), target));
+        Map<SourceId, SourceSlice> compared = new LinkedHashMap<>();
+        targets.forEach(target -> compared.put(target.id(), target));
         Bounds times = SourceSlice.timesOf(targets);
         List<SourceSlice> near =
                 where(
@@ -247,7 +248,7 @@ final class SplitPlanner {
                                         && rangeOf(source).overlaps(range));
         for (SourceSlice source : near) {
             if (targets.stream().anyMatch(target -> areCompared(target, source))) {
-                compared.putIfAbsent(source.key(), source);
+                compared.putIfAbsent(source.id(), source);
             }
         }
         if (compared.size() > 1) {
