@@ -59,7 +59,7 @@ final class NativeLibraries {
                     (reason + second).matches("(?s).*(No space left|quota exceeded).*")
                             ? "free some space on that disk"
                             : "start Java with -Djava.io.tmpdir=DIR, a writable folder that is not"
-                                  + " mounted noexec";
+                                    + " mounted noexec";
             throw new IOException(
                     "cannot load the zstd library from %s (%s) or from %s (%s); %s"
                             .formatted(temporary, reason, folder, second, advice),

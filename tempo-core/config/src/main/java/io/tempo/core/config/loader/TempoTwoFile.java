@@ -63,13 +63,13 @@ record TempoTwoFile(YamlNode.Mapping root, List<ConfigProblem> warnings) {
         List<String> warnings = new ArrayList<>();
         warnings.add(
                 "this configuration of Tempo 2 is converted in memory. To keep the result, run:"
-                    + " tempo config migrate FILE");
+                        + " tempo config migrate FILE");
         warnings.addAll(converted.get().notes());
         warnings.addAll(ChangedDefaults.others(after));
         warnings.add(
                 "Tempo 2's compactor must have stopped, also that within a monolithic Tempo 2: this"
-                    + " server does not notice it, and both would compact and delete the same"
-                    + " blocks");
+                        + " server does not notice it, and both would compact and delete the same"
+                        + " blocks");
         return Optional.of(new TempoTwoFile(converted.get().root(), at(file, warnings)));
     }
 

@@ -60,7 +60,7 @@ final class TempoTwoFileTest {
                                 .backendWorker()
                                 .compaction()
                                 .blockRetention())
-                .isEqualTo(Duration.ofHours(72));
+                .isEqualTo(Duration.ofDays(3));
     }
 
     @ParameterizedTest
@@ -138,8 +138,10 @@ final class TempoTwoFileTest {
     @ParameterizedTest
     @CsvSource({"block_retention, 24h", "block_retention, 336h", "compacted_block_retention, 2h"})
     void ignoredRetentionNamesTheRightKey(String key, String value) throws IOException {
-        String yaml = "backend_scheduler: {provider: {compaction: {compaction: {%s: %s}}}}";
-        assertThat(load(yaml.formatted(key, value)).warnings().toString())
+        String yaml =
+                "backend_scheduler: {provider: {compaction: {compaction: {%s: %s}}}}"
+                        .formatted(key, value);
+        assertThat(load(yaml).warnings().toString())
                 .contains("has no effect: backend_worker.compaction." + key);
     }
 }
