@@ -6,8 +6,11 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.split.SourceId;
 import io.tempo.core.tempopb.TraceCall;
+import io.tempo.querier.facts.ReportNumbers;
 
+import java.util.Collection;
 import java.util.List;
+import java.util.function.ToDoubleFunction;
 
 /**
  * A trace that was drawn as part of a sample, with the number of requests that it stands for.
@@ -52,5 +55,14 @@ public record WeightedTrace(TraceMatch trace, double weight, long key, List<Sour
     /** Returns the operation of the root span, or of the topmost span if the root is missing. */
     public Operation root() {
         return new Operation(trace.topService(), trace.topOperation());
+    }
+
+    /**
+     * Returns the {@code q}-quantile of a value, such as the duration, over sampled traces, using
+     * their weights; 0 if there are no traces.
+     */
+    public static double quantile(
+            Collection<WeightedTrace> traces, ToDoubleFunction<WeightedTrace> figure, double q) {
+        return ReportNumbers.quantile(traces, WeightedTrace::weight, figure, q);
     }
 }

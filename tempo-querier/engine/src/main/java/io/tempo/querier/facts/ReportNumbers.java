@@ -1,7 +1,5 @@
 package io.tempo.querier.facts;
 
-import io.tempo.querier.diagnosis.WeightedTrace;
-
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.Arrays;
@@ -15,15 +13,6 @@ public final class ReportNumbers {
     private static final double NANOS_PER_MILLI = 1e6;
 
     private ReportNumbers() {}
-
-    /**
-     * Returns the {@code q}-quantile of a value, such as the duration, over sampled traces, using
-     * their weights; 0 if there are no traces.
-     */
-    public static double quantile(
-            Collection<WeightedTrace> traces, ToDoubleFunction<WeightedTrace> figure, double q) {
-        return quantile(traces, WeightedTrace::weight, figure, q);
-    }
 
     /** Returns the weighted {@code q}-quantile of a figure; 0 if the collection is empty. */
     public static <T> double quantile(

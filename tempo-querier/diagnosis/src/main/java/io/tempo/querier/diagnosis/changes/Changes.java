@@ -333,8 +333,8 @@ public final class Changes {
                 traffic.size(),
                 traffic.storedTraces(),
                 traffic.failedShare(),
-                ReportNumbers.rounded(ReportNumbers.quantile(traces, millis, 0.5)),
-                ReportNumbers.rounded(ReportNumbers.quantile(traces, millis, 0.95)),
+                ReportNumbers.rounded(WeightedTrace.quantile(traces, millis, 0.5)),
+                ReportNumbers.rounded(WeightedTrace.quantile(traces, millis, 0.95)),
                 succeeded.isEmpty() ? "" : succeeded.get(succeeded.size() / 2).traceId().toHex());
     }
 

@@ -197,7 +197,7 @@ final class SampledRequests {
                 Stream.concat(traces.stream(), rests.stream())
                         .collect(groupingBy(WeightedTrace::root))
                         .values()) {
-            double usual = ReportNumbers.quantile(ofRoot, WeightedTrace::weight, 0.5);
+            double usual = WeightedTrace.quantile(ofRoot, WeightedTrace::weight, 0.5);
             double credit = 0.5;
             for (WeightedTrace one : ofRoot) {
                 credit += Math.min(1, one.weight() / usual);
