@@ -1,5 +1,6 @@
 package io.tempo.querier.frontend;
 
+import com.google.protobuf.TextFormat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockLineage;
@@ -333,7 +334,7 @@ public final class FrontendKit {
                 frontend.search(query(), search(query, limit), PartialAnswers.unwanted())
                         .traces()) {
             text.append("TraceMatch[").append(trace.durationNanos()).append(' ');
-            text.append(trace.toProto(true)).append("]\n");
+            text.append(TextFormat.printer().emittingSingleLine(true).printToString(trace.toProto(true))).append("]\n");
         }
         return text.toString();
     }

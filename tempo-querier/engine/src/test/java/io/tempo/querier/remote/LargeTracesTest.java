@@ -98,8 +98,8 @@ final class LargeTracesTest {
         String found = kit.searchText("{ name = \"large\" }", traces);
         assertThat(found.split("TraceMatch\\[")).hasSize(traces + 1);
         assertThat(found)
-                .contains("\"matched\":" + spans)
-                .doesNotContain("\"matched\":" + spans / 2);
+                .contains("matched: " + spans)
+                .doesNotContain("matched: " + spans / 2);
     }
 
     @Test
