@@ -37,7 +37,8 @@
 
     <version.armeria>1.36.0</version.armeria>
     <version.grpc>1.82.4</version.grpc>
-    <version.grpc-generator>1.82.2</version.grpc-generator>
+    <!-- The code generator and the tests' client, neither of which is in the jar. -->
+    <version.grpc-tools>1.82.2</version.grpc-tools>
     <version.protobuf>4.37.1</version.protobuf>
     <version.opentelemetry-proto>1.11.0-alpha</version.opentelemetry-proto>
     <version.opentelemetry>1.69.1</version.opentelemetry>
@@ -120,6 +121,7 @@
       <dependency><groupId>com.azure</groupId><artifactId>azure-identity</artifactId><version>1.19.0</version></dependency>
       <dependency><groupId>com.azure</groupId><artifactId>azure-core</artifactId><version>1.61.0</version></dependency>
       <dependency><groupId>com.azure</groupId><artifactId>azure-core-http-jdk-httpclient</artifactId><version>1.1.7</version></dependency>
+      <dependency><groupId>io.grpc</groupId><artifactId>grpc-okhttp</artifactId><version>${version.grpc-tools}</version></dependency>
       <dependency><groupId>org.apache.httpcomponents.client5</groupId><artifactId>httpclient5</artifactId><version>5.6.5</version></dependency>
       <!-- gRPC would bring the build for Android. -->
       <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.8.0-jre</version></dependency>
@@ -262,7 +264,7 @@
               <binaryMavenPlugin>
                 <groupId>io.grpc</groupId>
                 <artifactId>protoc-gen-grpc-java</artifactId>
-                <version>${version.grpc-generator}</version>
+                <version>${version.grpc-tools}</version>
                 <options>@generated=omit</options>
               </binaryMavenPlugin>
             </binaryMavenPlugins>
