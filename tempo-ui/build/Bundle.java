@@ -44,20 +44,32 @@ final class Bundle {
                                 System.getProperty("os.arch"),
                                 libraries.resolveSibling("esbuild-" + ESBUILD_VERSION))
                         : Path.of(args[0]);
+        clear(target);
         bundle(
                 esbuild,
                 libraries,
-                List.of(sources.resolve("main.tsx"), sources.resolve("trace/worker.ts")),
+                List.of(sources.resolve("main.tsx")),
                 target,
                 "--format=esm",
                 "--splitting",
+                "--inject:" + sources.resolve("core.ts").toAbsolutePath(),
                 "--minify",
                 "--entry-names=[name]-[hash]",
                 "--chunk-names=[name]-[hash]");
+        // The worker has no page, so it must not get the injected code.
+        bundle(
+                esbuild,
+                libraries,
+                List.of(sources.resolve("trace/worker.ts")),
+                target,
+                "--format=esm",
+                "--minify",
+                "--entry-names=[name]-[hash]");
         Path testSources = Path.of(args[4]);
         if (Files.isDirectory(testSources)) { // the container image is built without tests
             List<Path> tests = files(testSources);
             tests.removeIf(file -> !file.toString().endsWith(".test.ts"));
+            clear(Path.of(args[5]));
             bundle(esbuild, libraries, tests, Path.of(args[5]), "--format=iife");
         }
         String page = Files.readString(sources.resolve("index.html"));
@@ -126,7 +138,6 @@ final class Bundle {
     private static void bundle(
             Path esbuild, Path libraries, List<Path> entries, Path target, String... options)
             throws IOException, InterruptedException {
-        clear(target);
         List<String> command = new ArrayList<>(List.of(esbuild.toString(), "--bundle"));
         entries.forEach(entry -> command.add(entry.toString()));
         command.addAll(

@@ -1,7 +1,6 @@
 import { render } from 'preact';
 
 import './style/main.css';
-import './core';
 import { askSettledAhead } from './api/settled';
 import { followClock } from './state/clock';
 import { applyTheme } from './state/settings';

@@ -1,10 +1,9 @@
 // The requests behind tags.ts. They are loaded on first use, since the first paint does not need them.
 
-import '../core';
 import type { Range } from '../state/range';
 import { currentView } from '../state/url';
 import { askJson } from './client';
-import { fieldName, NO_VALUES, type FieldValues } from './tags';
+import { fieldName, NO_VALUES, type FieldValues } from './fields';
 import { containing } from './values';
 
 interface TagNames {

@@ -1,13 +1,5 @@
 import type { Range } from '../state/range';
-
-/** Values of a field in TraceQL syntax. */
-export interface FieldValues {
-  values: string[];
-  /** Whether the server has read only a sample of the time range. */
-  isPartial: boolean;
-}
-
-export const NO_VALUES: FieldValues = { values: [], isPartial: false };
+import { NO_VALUES, type FieldValues } from './fields';
 
 /** Suggestions are optional, so a failure to load their code is no error. */
 const requests = () => import('./tagRequests').catch(() => undefined);
@@ -20,8 +12,4 @@ export async function fieldNames(query: string, range: Range): Promise<string[]>
 /** Values of a field, from matching spans. If there are too many, only those that contain the typed text. */
 export async function fieldValues(field: string, query: string, range: Range, typed = ''): Promise<FieldValues> {
   return (await requests())?.loadFieldValues(field, query, range, typed) ?? NO_VALUES;
-}
-
-export function fieldName(scope: string, name: string): string {
-  return `${scope}.${/^[\w.\-/]+$/.test(name) ? name : JSON.stringify(name)}`;
 }

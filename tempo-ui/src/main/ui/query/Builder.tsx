@@ -1,6 +1,7 @@
 import { useId, useState } from 'preact/hooks';
 
-import { fieldNames, fieldValues, NO_VALUES } from '../api/tags';
+import { NO_VALUES } from '../api/fields';
+import { fieldNames, fieldValues } from '../api/tags';
 import { focusFirst } from '../parts/Parts';
 import type { Range } from '../state/range';
 import { conditionsOf, FAILED, FULL_SERVICE, OPERATION, queryOf, TRACE_FAILED, type Condition } from './conditions';

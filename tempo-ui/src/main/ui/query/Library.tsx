@@ -1,6 +1,5 @@
 import { useRef, useState } from 'preact/hooks';
 
-import '../core';
 import { visible } from '../api/values';
 import { saveFile } from '../parts/file';
 import { count } from '../parts/format';

@@ -1,5 +1,5 @@
-import '../core';
-import { fieldNames, fieldValues, NO_VALUES, type FieldValues } from '../api/tags';
+import { NO_VALUES, type FieldValues } from '../api/fields';
+import { fieldNames, fieldValues } from '../api/tags';
 import type { Range } from '../state/range';
 import { recentQueries } from '../state/recent';
 import { placeAt, type Place, type Wanted } from './place';

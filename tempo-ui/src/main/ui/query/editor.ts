@@ -21,7 +21,6 @@ import {
   type DecorationSet,
 } from '@codemirror/view';
 
-import '../core';
 import { visible } from '../api/values';
 import type { Completion } from './completion';
 import { tokenize } from './tokens';

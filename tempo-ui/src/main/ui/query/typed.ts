@@ -1,4 +1,4 @@
-import { fieldName } from '../api/tags';
+import { fieldName } from '../api/fields';
 import type { Condition } from './conditions';
 import { plain } from './words';
 

@@ -2,7 +2,7 @@
 // example. On another tab these would find little or nothing. So the address remembers what the user chose, in
 // `ownq` and `owntime`, for as long as it differs from what the page shows.
 
-import type { View } from './url';
+import type { View } from './view';
 
 export const DEFAULT_SINCE = '1h';
 

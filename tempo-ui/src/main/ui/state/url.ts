@@ -1,9 +1,9 @@
 import { withWordsFunction } from '../query/words';
 import { choosing, following } from './chosen';
 import { Store, useStore } from './store';
+import type { View } from './view';
 
-/** The state of the page: the parameters of its URL. */
-export type View = Readonly<Record<string, string | undefined>>;
+export type { View };
 
 const shown = new Store(currentView());
 

@@ -1,4 +1,4 @@
-import { fieldName } from '../api/tags';
+import { fieldName } from '../api/fields';
 import { literalOf, textOf } from '../api/values';
 import { ABSENT, endOf, ERROR, KINDS, nameOf, serviceOf, type Trace } from './model';
 import type { Details } from './otlp';

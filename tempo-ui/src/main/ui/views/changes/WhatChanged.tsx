@@ -1,6 +1,5 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
-import '../../core';
 import { changesOf, type SideFigures } from '../../api/changes';
 import { incidentsOf } from '../../api/incidents';
 import { useSettled } from '../../api/settled';

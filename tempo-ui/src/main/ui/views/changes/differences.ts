@@ -1,5 +1,5 @@
 import type { FieldValues } from '../../api/changes';
-import { fieldName } from '../../api/tags';
+import { fieldName } from '../../api/fields';
 
 import { certainExcess } from '../../parts/shares';
 

@@ -1,7 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 
-import '../../core';
 import type { Diagnosis } from '../../api/cause';
 import { visible } from '../../api/values';
 import { count, duration, shortened, signed, time } from '../../parts/format';

@@ -1,4 +1,3 @@
-import '../../core';
 import { askJson } from '../../api/client';
 import { impactOf, type ErrorGroup, type Example } from '../../api/errors';
 import { textAt, visible } from '../../api/values';

@@ -1,6 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
 
-import '../../core';
 import { errorGroupsOf, type ErrorGroup, type ErrorGroups } from '../../api/errors';
 import { settled } from '../../api/settled';
 import { visible } from '../../api/values';

@@ -1,6 +1,5 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
-import '../../core';
 import { labelOf, spansIn, unitOf, type Series } from '../../api/metrics';
 import { SERVICE, type Release } from '../../api/releases';
 import { useMeasurable } from '../../api/server';

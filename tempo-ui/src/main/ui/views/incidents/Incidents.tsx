@@ -1,6 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
 
-import '../../core';
 import { incidentsOf, type Incident } from '../../api/incidents';
 import { settled } from '../../api/settled';
 import { count } from '../../parts/format';

@@ -1,6 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 
-import '../../core';
 import { ApiError, askJson } from '../../api/client';
 import { NO_ROOT, type FoundTrace, type SearchAnswer } from '../../api/search';
 import { count } from '../../parts/format';

@@ -1,6 +1,5 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
-import '../../core';
 import { mapOf, type Edge, type Graph, type MapNode } from '../../api/map';
 import { useMeasurable } from '../../api/server';
 import { visible } from '../../api/values';

@@ -1,4 +1,3 @@
-import '../../core';
 import { prefer, useSettings } from '../../state/settings';
 
 const KEYS = [

@@ -1,6 +1,5 @@
 import { useMemo, useState } from 'preact/hooks';
 
-import '../../core';
 import type { Incident, Incidents } from '../../api/incidents';
 import { visible } from '../../api/values';
 import { count } from '../../parts/format';

@@ -1,6 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
 
-import '../../core';
 import { SCAN_LIMIT, withHint } from '../../api/metrics';
 import { tracesOf } from '../../api/search';
 import { serverSettings } from '../../api/server';

@@ -1,4 +1,3 @@
-import '../../core';
 import { seriesOf, unitOf } from '../../api/metrics';
 import { measurable } from '../../api/server';
 import { Chart } from '../../parts/Chart';

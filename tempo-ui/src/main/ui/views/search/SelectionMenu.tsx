@@ -1,4 +1,3 @@
-import '../../core';
 import { changesOf } from '../../api/changes';
 import { visible } from '../../api/values';
 import { about, count } from '../../parts/format';

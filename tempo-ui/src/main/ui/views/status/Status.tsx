@@ -1,6 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
 
-import '../../core';
 import { ApiError, ask, askJson, rootAddress } from '../../api/client';
 import type { ServerSettings } from '../../api/server';
 import { count } from '../../parts/format';

@@ -1,4 +1,4 @@
-import { fieldName } from '../../api/tags';
+import { fieldName } from '../../api/fields';
 import { literalOf, textOf, visible, type Attribute } from '../../api/values';
 import { LongText } from '../../parts/LongText';
 import { Copy, CopyIcon } from '../../parts/Parts';

@@ -1,6 +1,5 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 
-import '../../core';
 import { ApiError } from '../../api/client';
 import { visible } from '../../api/values';
 import { Palette, paletteOf } from '../../parts/colour';

@@ -11,18 +11,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 
 /** How the files of the web UI are served. */
 class FilesTest {
 
     private static final Pattern SCRIPT = Pattern.compile("src=\"(main-\\w+\\.js)\"");
-
-    private static final Pattern LAZY_IMPORT = Pattern.compile("import\\('(.+?)'\\)");
 
     private static final Pattern FILE = Pattern.compile("(?:href|src)=\"([\\w-]+\\.(?:js|css))\"");
 
@@ -61,26 +57,6 @@ class FilesTest {
                 assertThat(tempo.get("/ui/" + wrong).statusCode()).as(wrong).isEqualTo(404);
             }
         }
-    }
-
-    @Test
-    void eachLazyModuleImportsTheCodeOfTheFirstPaint() throws Exception {
-        List<Path> sources;
-        try (Stream<Path> files = Files.walk(Path.of("../../tempo-ui/src/main/ui"))) {
-            sources = files.filter(file -> file.toString().matches(".*\\.tsx?")).toList();
-        }
-        int imports = 0;
-        for (Path source : sources) {
-            Matcher lazy = LAZY_IMPORT.matcher(Files.readString(source));
-            for (; lazy.find(); imports++) {
-                Path plain = source.resolveSibling(lazy.group(1) + ".ts");
-                Path module = Files.exists(plain) ? plain : Path.of(plain + "x");
-                assertThat(module)
-                        .content(StandardCharsets.UTF_8)
-                        .containsPattern("import '[./]+core';");
-            }
-        }
-        assertThat(imports).isPositive();
     }
 
     @Test
