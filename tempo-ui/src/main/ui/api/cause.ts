@@ -30,8 +30,9 @@ export interface Diagnosis {
     rootOperation?: string;
     /** Of the root or the top span, as `namespace/name`; missing without a namespace. */
     fullService?: string;
-    /** The path, and the route in another service, if the name is only a method. */
+    /** Of the URL. */
     path?: string;
+    /** The route in another service, if the name is only a method. */
     operation?: string;
     /** The weight of a sampled trace. */
     adjustedCount?: number;

@@ -1,3 +1,4 @@
+import { noteServerTime } from '../state/serverClock';
 import { awaitSignIn, signInCount } from '../state/signIn';
 import { currentView } from '../state/url';
 
@@ -85,6 +86,7 @@ export async function ask(address: string, options: RequestInit = {}): Promise<R
       },
     });
     if (response.ok) {
+      noteServerTime(response.headers.get('date'));
       return response;
     }
     const error = await errorOf(response);

@@ -56,6 +56,8 @@ export interface IncidentChart {
 export interface Incidents {
   /** The ongoing ones first, and then those that ended last. */
   incidents: Incident[];
+  /** The precision of their times. */
+  stepMs: number;
   /** The comparison of the first, if it was asked for. */
   changes?: Changes | null;
   warnings: string[];

@@ -34,18 +34,22 @@ export function requestOf({
   rootServiceName,
   rootTraceName,
   request,
-}: Pick<FoundTrace, 'rootServiceName' | 'rootTraceName' | 'request'>): { service: string; name: string } {
+}: Pick<FoundTrace, 'rootServiceName' | 'rootTraceName' | 'request'>): {
+  service: string;
+  name: string;
+  path?: string;
+} {
   const [service = '', name] =
     request?.name || rootServiceName === NO_ROOT
       ? [request?.serviceName, request?.name]
       : [request?.rootService ?? rootServiceName, request?.rootOperation ?? rootTraceName];
-  return {
-    service,
-    name:
-      request?.operation && !request.operation.includes('/')
-        ? request.operation
-        : [name, request?.path].filter(Boolean).join(' '),
-  };
+  if (request?.operation && !request.operation.includes('/')) {
+    return { service, name: request.operation };
+  }
+  // The path completes a name that is only a method. After a route, it tells the requests apart.
+  return /^(HTTP )?[A-Z]*$/i.test(name ?? '')
+    ? { service, name: [name, request?.path].filter(Boolean).join(' ') }
+    : { service, name: name!, path: name!.endsWith(` ${request?.path}`) ? undefined : request?.path };
 }
 
 export interface SearchAnswer {
@@ -99,6 +103,9 @@ export async function tracesOf({ query, range, limit }: SearchRequest, signal: A
   const answer = await askJson<SearchAnswer>('api/search', { q: query, limit, ...range }, signal);
   return stamped(answer, askedAt).traces ?? [];
 }
+
+/** The last time that the API takes, in unix seconds. */
+export const END_OF_TIME = 2 ** 32 - 1;
 
 function stamped(answer: SearchAnswer, askedAt: number): SearchAnswer {
   answer.traces?.forEach((trace) => (trace.askedAt = askedAt));

@@ -16,6 +16,8 @@ export interface ServerSettings {
   limits: { searchSeconds: number; metricsSeconds: number };
   /** Of the configured receiver. */
   otlpHttpPort?: number;
+  /** Whether this is a developer's own server, whose traces the page offers to delete. */
+  clear?: boolean;
   /** The file systems of the server's local folders. */
   disks?: { use: string; totalBytes: number; usableBytes: number }[];
 }

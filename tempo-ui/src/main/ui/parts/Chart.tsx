@@ -70,7 +70,12 @@ export function Chart({
   useEffect(() => () => cursor.set(undefined), []);
   const lines = useMemo(() => {
     const hue = paletteOf(series.flatMap((one) => serviceOf(one) ?? []));
-    const whole = series.map((one, i) => lineOf(one, i, range, hue)).sort((a, b) => mean(b) - mean(a));
+    // Percentiles keep their order and colours, even where they are equal.
+    const areQuantiles = series.every((one) => one.labels?.length === 1 && labelOf(one, 'p') !== undefined);
+    const whole = [...series]
+      .sort((a, b) => (areQuantiles ? Number(labelOf(a, 'p')) - Number(labelOf(b, 'p')) : 0))
+      .map((one, i) => lineOf(one, i, range, hue))
+      .sort((a, b) => (areQuantiles ? 0 : mean(b) - mean(a)));
     const settled = whole.map((line) => withoutArriving(line, range));
     // The first spans of a new server are shown at once.
     return unit === 'per second' && settled.some((line) => mean(line) > 0) ? settled : whole;

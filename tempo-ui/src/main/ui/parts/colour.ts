@@ -1,7 +1,5 @@
 import { createContext } from 'preact';
 
-import { storedList } from '../state/stored';
-
 export interface Colour {
   [property: string]: string;
   '--hue': string;
@@ -12,39 +10,13 @@ export interface Colour {
 const HUES = [255, 150, 75, 310, 200, 115, 345];
 const COLOURS = 2 * HUES.length;
 
-const MOST_REMEMBERED = 200;
-/** Pairs of the hash of a service and its colour, so that a service keeps its colour in all tabs and visits. */
-const remembered = storedList(
-  'colours',
-  (value): value is [number, number] => Array.isArray(value) && value.length === 2 && value.every(Number.isInteger),
-);
-const given = new Map<number, number>();
-
-/** The colour that the name hashes to, or the next of those that the fewest services have. */
+/** By the FNV-1a hash of the name alone, so that all browsers agree. */
 function indexOf(service: string): number {
-  const hash = hashOf(service);
-  if (!given.has(hash) && given.size < MOST_REMEMBERED) {
-    remembered.all().forEach(([other, index]) => given.has(other) || given.set(other, index));
-    if (!given.has(hash)) {
-      const users = (index: number) => [...given.values()].filter((one) => one === index).length;
-      const candidates = Array.from({ length: COLOURS }, (_, i) => (hash + i) % COLOURS);
-      given.set(
-        hash,
-        candidates.reduce((best, index) => (users(index) < users(best) ? index : best)),
-      );
-      remembered.set([...given].slice(0, MOST_REMEMBERED));
-    }
-  }
-  return given.get(hash) ?? hash % COLOURS;
-}
-
-/** By FNV-1a. */
-function hashOf(service: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < service.length; i++) {
     hash = Math.imul(hash ^ service.charCodeAt(i), 0x01000193) >>> 0;
   }
-  return hash;
+  return hash % COLOURS;
 }
 
 /** A service's colour. It is the same in all views. */

@@ -12,7 +12,7 @@ export const INCIDENT_KINDS: Record<Incident['kind'], string> = {
 };
 
 /** The server counts an incident's requests in steps of so many seconds. */
-const STEP = 10;
+export const STEP = 10;
 
 export function periodOf({ startUnixMs, endUnixMs, ongoing, becameBaseline }: Incident): string {
   const end = becameBaseline ? 'then the new baseline' : 'ended';
@@ -33,12 +33,9 @@ export function changesLink(incident: Incident, { since, start, end }: View): st
   return linkTo({ p: 'changes', since, start, end, ...comparing(incident) });
 }
 
-/** The incident whose details a view shows. The start in the id of an ongoing one may still move. */
-export function openedIn({ opened, group }: View, incidents: Incident[]): Incident | undefined {
-  return (
-    incidents.find(({ id, cause }) => (opened ? id === opened : group && cause?.group === group)) ??
-    incidents.find(({ id, ongoing }) => ongoing && id.slice(-6) === opened?.slice(-6))
-  );
+/** The page of an incident that was found with a view's query. */
+export function incidentLink({ id }: Incident, { q, since, start, end }: View): string {
+  return linkTo({ p: 'incidents', incident: id, q, since, start, end });
 }
 
 /** The parameters with which *Changes* compares an incident with the time before it. */

@@ -1,10 +1,24 @@
+import type { ComponentChildren } from 'preact';
 import { useId, useState } from 'preact/hooks';
 
-import { NO_VALUES } from '../api/fields';
+import { NO_VALUES, type FieldValues } from '../api/fields';
 import { fieldNames, fieldValues } from '../api/tags';
+import { visible } from '../api/values';
+import { shortened } from '../parts/format';
 import { focusFirst } from '../parts/Parts';
 import type { Range } from '../state/range';
-import { conditionsOf, FAILED, FULL_SERVICE, OPERATION, queryOf, TRACE_FAILED, type Condition } from './conditions';
+import {
+  afterExclusion,
+  conditionsOf,
+  conditionText,
+  FAILED,
+  FULL_SERVICE,
+  OPERATION,
+  queryOf,
+  splitExclusion,
+  TRACE_FAILED,
+  type Condition,
+} from './conditions';
 import { stagesOf, written } from './stages';
 import { COMPARISONS } from './tokens';
 import { conditionOf, scoped } from './typed';
@@ -12,92 +26,146 @@ import { plain } from './words';
 
 interface Props {
   query: string;
+  /** Whether a page has made the query, so that its conditions mean little to the user. */
+  isLabelled: boolean;
   range: () => Range;
   onRun(query: string): void;
 }
 
 const SERVICE = 'resource.service.name';
 
-/** Adds conditions to the text of a query that is a list of them. It offers only fields that the text lacks. */
-export function Builder({ query, range, onRun }: Props) {
+const OUTCOMES = ['failed', 'refused', 'cancelled', 'ok'].map((word) => `"${word}"`);
+
+/**
+ * Edits a query that is a list of conditions. Four common ones have a field, which stays in its place when it is set.
+ * The others follow as chips.
+ */
+export function Builder({ query, isLabelled, range, onRun }: Props) {
   const [open, setOpen] = useState(false);
   const stages = stagesOf(query);
-  const conditions = conditionsOf(stages.spans);
+  const { stage, excluded, rest } = splitExclusion(stages.spans);
+  const conditions = conditionsOf(rest);
   if (!conditions) {
-    return null;
+    return <div class="builder" />;
   }
-  const add = (condition: Condition) => onRun(written({ ...stages, spans: queryOf([...conditions, condition]) }));
-  const lacks = (...fields: string[]) => !conditions.some(({ field }) => fields.includes(field));
-  const values = (label: string, field: string) => (
-    <ValueField
-      label={label}
-      field={field}
-      others={queryOf(conditions)}
-      range={range}
-      onSet={(value) => add({ field, operator: '=', value })}
-    />
+  const run = (spans: string) => onRun(written({ ...stages, spans }));
+  const replace = (old: Condition | undefined, ...next: Condition[]) =>
+    run(
+      afterExclusion(stage, old ? conditions.flatMap((one) => (one === old ? next : one)) : [...conditions, ...next]),
+    );
+  const find = (operator: string, ...fields: string[]) =>
+    conditions.find((one) => one.operator === operator && fields.includes(one.field) && one.value !== 'nil');
+  const service = find('=', SERVICE, FULL_SERVICE);
+  const operation = find('=', 'name', OPERATION);
+  const outcome = find('=', FAILED.field, TRACE_FAILED.field);
+  const duration = find('>=', 'duration', 'trace:duration');
+  const others = conditions.filter((one) => !isLabelled && ![service, operation, outcome, duration].includes(one));
+  const filter = (label: string, set: Condition | undefined, control: ComponentChildren) => (
+    <span class={set ? 'filter chip' : 'filter'}>
+      <label>
+        <span>{label}</span>
+        {control}
+      </label>
+      {set && <Remove name={label} onRemove={() => replace(set)} />}
+    </span>
+  );
+  const values = (label: string, set: Condition | undefined, field: string) =>
+    filter(
+      label,
+      set,
+      <ValueField
+        value={set ? plain(set.value) : ''}
+        load={() => fieldValues(field, queryOf(conditions.filter((one) => one !== set)), range())}
+        onSet={(value) => replace(set, { field, operator: '=', value })}
+      />,
+    );
+  const chip = (text: string, onRemove: () => void) => (
+    <span class="filter chip" title={visible(text)}>
+      <code>{visible(shortened(text, 60))}</code>
+      <Remove name={visible(text)} onRemove={onRemove} />
+    </span>
   );
   return (
     <div class={open ? 'builder' : 'builder closed'} role="group" aria-label="Conditions">
       <button type="button" class="quiet narrow" aria-expanded={open} onClick={() => setOpen(!open)}>
         Filters
       </button>
-      {lacks(SERVICE, FULL_SERVICE) && values('Service', SERVICE)}
-      {lacks('name', OPERATION) && values('Operation', 'name')}
-      {lacks(FAILED.field, TRACE_FAILED.field, 'status') && (
-        <label>
-          <span>Outcome</span>
-          <select onChange={(event) => add({ ...FAILED, value: event.currentTarget.value })}>
-            <option value="">any</option>
-            {['failed', 'refused', 'cancelled', 'ok'].map((word) => (
-              <option value={`"${word}"`}>{word}</option>
-            ))}
-          </select>
-        </label>
+      {values('Service', service, service?.field ?? SERVICE)}
+      {values('Operation', operation, operation?.field ?? 'name')}
+      {filter(
+        'Outcome',
+        outcome,
+        <select
+          value={outcome?.value ?? ''}
+          onChange={({ currentTarget: { value } }) =>
+            replace(outcome, ...(value ? [{ ...(outcome ?? FAILED), value }] : []))
+          }
+        >
+          <option value="">any</option>
+          {[...new Set([...OUTCOMES, outcome?.value ?? FAILED.value])].map((value) => (
+            <option value={value}>{visible(plain(value))}</option>
+          ))}
+        </select>,
       )}
-      {lacks('duration', 'trace:duration') && (
-        <label>
-          <span>Min. duration</span>
-          <input
-            placeholder="any"
-
-            pattern="\s*[\d.]+\s*(ns|us|µs|ms|s|m|h)?\s*"
-            title="a number and a unit, such as 100ms or 1.5s"
-            onChange={(event) => {
-              if (event.currentTarget.value && event.currentTarget.reportValidity()) {
-                const typed = event.currentTarget.value.replace(/\s/g, '');
-                add({ field: 'duration', operator: '>=', value: /[\d.]$/.test(typed) ? `${typed}ms` : typed });
-              }
-            }}
-          />
-        </label>
+      {filter(
+        'Min. duration',
+        duration,
+        <input
+          key={duration?.value}
+          defaultValue={duration?.value}
+          placeholder="any"
+          pattern="\s*[\d.]+\s*(ns|us|µs|ms|s|m|h)?\s*"
+          title="a number and a unit, such as 100ms or 1.5s"
+          onChange={({ currentTarget }) => {
+            const typed = currentTarget.value.replace(/\s/g, '');
+            const value = /[\d.]$/.test(typed) ? `${typed}ms` : typed;
+            if (currentTarget.reportValidity()) {
+              replace(duration, ...(value ? [{ field: duration?.field ?? 'duration', operator: '>=', value }] : []));
+            }
+          }}
+        />,
       )}
-      <NewCondition query={stages.spans} range={range} onAdd={add} />
+      {excluded && chip(`without ${excluded}`, () => run(rest))}
+      {others.map((one) => chip(conditionText(one), () => replace(one)))}
+      <NewCondition query={rest} range={range} onAdd={(added) => replace(undefined, added)} />
     </div>
   );
 }
 
-interface ValueProps {
-  label: string;
-  field: string;
-
-  others: string;
-  range: () => Range;
-  onSet(value: string): void;
+function Remove({ name, onRemove }: { name: string; onRemove(): void }) {
+  return (
+    <button type="button" aria-label={`Remove the filter ${name}`} onClick={onRemove}>
+      ×
+    </button>
+  );
 }
 
-function ValueField({ label, field, others, range, onSet }: ValueProps) {
+/** It is empty while it has the focus, because browsers suggest only the values that contain its text. */
+function ValueField({
+  value,
+  load,
+  onSet,
+}: {
+  value: string;
+  load(): Promise<FieldValues>;
+  onSet(literal: string): void;
+}) {
   const list = useId();
   const [{ values, isPartial }, setValues] = useState(NO_VALUES);
+  const [typed, setTyped] = useState<string>();
   return (
-    <label>
-      <span>{label}</span>
+    <>
       <input
-        placeholder="any"
+        value={typed ?? value}
+        placeholder={value || 'any'}
         list={list}
-
-        onFocus={async () => setValues(await fieldValues(field, others, range()))}
-        onChange={(event) => event.currentTarget.value && onSet(JSON.stringify(event.currentTarget.value))}
+        onFocus={async () => {
+          setTyped('');
+          setValues(await load());
+        }}
+        onInput={(event) => setTyped(event.currentTarget.value)}
+        onBlur={() => setTyped(undefined)}
+        onChange={({ currentTarget }) => currentTarget.value && onSet(JSON.stringify(currentTarget.value))}
       />
       <datalist id={list}>
         {values.map((known) => (
@@ -105,7 +173,7 @@ function ValueField({ label, field, others, range, onSet }: ValueProps) {
         ))}
       </datalist>
       {isPartial && <PartialValues />}
-    </label>
+    </>
   );
 }
 

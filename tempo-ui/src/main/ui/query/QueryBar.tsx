@@ -4,6 +4,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { ApiError } from '../api/client';
 import { interpret, type Interpretation } from '../api/text';
 import { visible } from '../api/values';
+import { ClockNote } from '../parts/ClockNote';
 import { later } from '../parts/later';
 import { Problem } from '../parts/Parts';
 import { Working } from '../parts/Working';
@@ -20,9 +21,6 @@ import { isPlain } from './typed';
 import { withWordsFunction } from './words';
 
 const Library = later(() => import('./Library').then((menu) => menu.Library));
-
-/** A query with more characters gets the whole width, and the filters go below it. */
-const SHORT_QUERY = 45;
 
 interface Props {
   view: View;
@@ -88,7 +86,7 @@ export function QueryBar({ view, action, failure, timeless = false, onAgain, chi
   return (
     <>
       <section class="ask" aria-label="Query">
-        <div class={(isChip ? view.label! : query).length > SHORT_QUERY ? 'line wide' : 'line'}>
+        <div class="line">
           <div class="query">
             {isChip ? (
               <QueryChip view={view} onEdit={() => setEdited(query)} />
@@ -120,10 +118,13 @@ export function QueryBar({ view, action, failure, timeless = false, onAgain, chi
             </button>
           </p>
         )}
-        {(!mistake || filterOf(query)) && <Builder query={filterOf(draft) ? draft : query} range={range} onRun={run} />}
+        {(!mistake || filterOf(query)) && (
+          <Builder isLabelled={isChip} query={filterOf(draft) ? draft : query} range={range} onRun={run} />
+        )}
       </section>
       <Working />
       {meant?.query === query && meant.notes.map((note) => <p class="note">{visible(note)}</p>)}
+      <ClockNote />
       {notInterpreted !== undefined && <Problem failure={notInterpreted} />}
       {notes.map((text) => (
         <p class="note">{visible(text)}</p>

@@ -1,5 +1,6 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
+import { focusContent } from '../parts/focus';
 import type { Range } from '../state/range';
 import { traceIdIn } from './conditions';
 import type { Editor } from './editor';
@@ -50,6 +51,7 @@ export function QueryBox(props: Props) {
           complete: (typed, cursor, asked) => complete(typed, cursor, asked, latest.current.range()),
           onChange: (typed) => latest.current.onChange(typed),
           onRun: (typed) => latest.current.onRun(typed),
+          onLeave: focusContent,
           onPaste: (pasted) => Boolean(traceIdIn(pasted)) && (latest.current.onRun(pasted), true),
         },
       );

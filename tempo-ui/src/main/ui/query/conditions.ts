@@ -96,6 +96,20 @@ export function filterOf(query: string): Condition[] | undefined {
   return conditionsOf(stagesOf(query).spans);
 }
 
+/** The stage with which the server leaves out whole traces for a typed negation. It keeps all spans of the others. */
+const EXCLUSION = /^(\(\{ ([^]+?) \} && \{ \}\) !> \(\(\{ \2 \} && \{ \}\) !< \{ !\(\2\) \}\))(?:\s*\|\s*(?=\{)|$)/;
+
+/** Splits a span filter into that stage, the condition of the traces that it leaves out, and the rest. */
+export function splitExclusion(spans: string): { stage?: string; excluded?: string; rest: string } {
+  const [found = '', stage, excluded] = EXCLUSION.exec(spans) ?? [];
+  return { stage, excluded, rest: spans.slice(found.length) };
+}
+
+/** The span filter for conditions after the stage of {@link splitExclusion}. */
+export function afterExclusion(stage: string | undefined, conditions: Condition[]): string {
+  return [stage, queryOf(conditions)].filter(Boolean).join(' | ');
+}
+
 export function asksForRoots(query: string): boolean {
   return filterOf(query)?.some((one) => conditionText(one) === conditionText(ROOT)) ?? false;
 }
@@ -103,7 +117,7 @@ export function asksForRoots(query: string): boolean {
 /** Whether a query is about whole traces, rather than specific spans in them. */
 export function wantsTraces(query: string): boolean {
   const { spans, columns } = stagesOf(query);
-  const conditions = conditionsOf(spans);
+  const conditions = conditionsOf(splitExclusion(spans).rest);
   const ofRoots = asksForRoots(query) || conditions?.some(({ value }) => value === TOP.value);
   const isOfTrace = ({ field, value }: Condition) =>
     value === TOP.value ||
@@ -124,9 +138,12 @@ export function testsSingleSpans(query: string): boolean {
 /** Narrows a query with additional conditions. */
 export function narrowed(query: string, ...added: Condition[]): string {
   const stages = stagesOf(query);
-  const conditions = conditionsOf(stages.spans);
+  const { stage, rest } = splitExclusion(stages.spans);
+  const conditions = conditionsOf(rest);
   const isNew = (condition: Condition) => !conditions?.some((c) => conditionText(c) === conditionText(condition));
-  const spans = conditions ? queryOf([...conditions, ...added.filter(isNew)]) : `${stages.spans} | ${queryOf(added)}`;
+  const spans = conditions
+    ? afterExclusion(stage, [...conditions, ...added.filter(isNew)])
+    : `${stages.spans} | ${queryOf(added)}`;
   return written({ ...stages, spans });
 }
 

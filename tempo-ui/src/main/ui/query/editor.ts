@@ -36,6 +36,8 @@ export interface Settings {
   complete(text: string, cursor: number, asked: boolean): Promise<Completion>;
   onChange(text: string): void;
   onRun(text: string): void;
+  /** Moves the focus on; false if there is nowhere to go. */
+  onLeave(): boolean;
   /** May intercept pasted text that would replace the whole query. */
   onPaste(text: string): boolean;
 }
@@ -62,6 +64,15 @@ export function openEditor(host: HTMLElement, text: string, selection: Part | un
           { key: 'Mod-Enter', run: (view) => run(view, settings) },
           { key: 'Shift-Enter', run: insertNewline },
           { key: 'Tab', run: acceptFirst },
+          // The list of suggestions takes these keys first.
+          { key: 'Escape', run: settings.onLeave },
+          {
+            key: 'ArrowDown',
+            run: (view) => {
+              const { doc, selection } = view.state;
+              return doc.lineAt(selection.main.head).number === doc.lines && settings.onLeave();
+            },
+          },
           ...closeBracketsKeymap,
           ...historyKeymap,
           ...defaultKeymap,

@@ -1,6 +1,6 @@
 import { occupied, seriesOf, stepOf, type MetricsAnswer, type Series } from '../api/metrics';
 import type { Range } from '../state/range';
-import { conditionsOf, narrowed } from './conditions';
+import { conditionsOf, narrowed, splitExclusion } from './conditions';
 import { stagesOf } from './stages';
 import { tokenize } from './tokens';
 
@@ -36,7 +36,7 @@ export function inTracesOf(query: string, expression: string): string {
 /** Whether a query leaves open which of a service's spans are meant. */
 export function leavesSpansOpen(query: string): boolean {
   return (
-    conditionsOf(selecting(query))?.every(({ field }) =>
+    conditionsOf(splitExclusion(selecting(query)).rest)?.every(({ field }) =>
       /^(resource\.|span:service$|status$|span:outcome$|duration$)/.test(field),
     ) ?? false
   );
@@ -44,10 +44,16 @@ export function leavesSpansOpen(query: string): boolean {
 
 const SHORTEST_SECONDS = 60;
 
-/** The part of a range that has spans, if that is under a quarter of it. */
-export async function filledPart(spans: string, range: Range, signal: AbortSignal): Promise<Range | undefined> {
+/** The number of a filter's spans in a range, and the part of the range that has them, if that is under a quarter. */
+export async function filledPart(
+  spans: string,
+  range: Range,
+  signal: AbortSignal,
+): Promise<{ part?: Range; spans: number }> {
   const query = `${spans} | count_over_time() with (exemplars=false, sample=true)`;
-  return partOf(range, (await fittedSeries(range, (part) => seriesOf(query, part, signal))).range);
+  const { range: fitted, series } = await fittedSeries(range, (part) => seriesOf(query, part, signal));
+  const counts = series.flatMap(({ samples = [] }) => samples);
+  return { part: partOf(range, fitted), spans: counts.reduce((sum, { value = 0 }) => sum + Number(value), 0) };
 }
 
 /** A fitted range, unless it is the one that was asked for. */

@@ -10,6 +10,8 @@ const PART = 1 / 120;
 const SOONEST_MILLIS = 10_000;
 /** A page rests so many times as long as its last answers took, so that it does not keep a slow server busy. */
 const REST_FACTOR = 3;
+/** These pages combine several diagnoses, and move on half as often. */
+const COSTLY = ['map', 'service'];
 /** What a user opens or points at in order to read it. */
 const READ =
   'main :is(.error-details, .durations .selected, .builder .new, .range form, :is(li, tr, svg, .incident):hover)';
@@ -85,14 +87,15 @@ export function followClock(): void {
   }
   let shown = '';
   const look = () => {
-    const { p, q, since, end, tenant } = currentView();
-    const asked = JSON.stringify([p, q, since, end, tenant]);
+    const { p, q, service, since, end, tenant } = currentView();
+    const asked = JSON.stringify([p, q, service, since, end, tenant]);
     const range = rangeOf({ since });
     if (asked !== shown) {
       [shown, askedAt, restsUntil] = [asked, Date.now(), 0];
       held.set(undefined);
     }
-    const isDue = Date.now() - askedAt >= Math.max(SOONEST_MILLIS, 1000 * PART * (range.end - range.start));
+    const every = Math.max(SOONEST_MILLIS, 1000 * PART * (range.end - range.start));
+    const isDue = Date.now() - askedAt >= every * (COSTLY.includes(p ?? '') ? 2 : 1);
     if (!isDue || end || document.hidden || waiting.size > 0 || !document.querySelector('.range')) {
       return;
     }

@@ -3,8 +3,9 @@ import { annotationsOf, type Annotations } from './annotations';
 import { aligned, type Move } from './clocks';
 import { compared, type Comparison } from './comparison';
 import { flameOf, type Frame } from './flame';
+import { ownAttributes } from './framework';
 import { eventsWith, INTERNAL, withoutLogged } from './logged';
-import { ERROR, halves, idOf, type Trace } from './model';
+import { ERROR, halves, idOf, nameOf, type Trace } from './model';
 import {
   detailsIn,
   oneTraceOf,
@@ -17,8 +18,10 @@ import {
 } from './otlp';
 import { readOutline, type Outline } from './outline';
 import { repeatsIn, type Repeat } from './repeats';
+import { runsIn } from './runs';
+import { statementOf } from './statements';
 import { attributeNames, groupsOf, type Group } from './statistics';
-import { runsIn, treeOf } from './tree';
+import { treeOf } from './tree';
 
 /** An event and the position of its span. */
 export interface EventOfSpan extends SpanEvent {
@@ -85,12 +88,36 @@ export class Analysis {
     return aligned(this.trace);
   }
 
-  /** Gives the spans at some positions the status error. */
-  markFailed(places: Int32Array): Trace {
-    this.trace = { ...this.trace, status: this.trace.status.slice() };
-    places.forEach((place) => (this.trace.status[place] = ERROR));
-    this.trace.runs = runsIn(this.trace);
-    return this.trace;
+  /**
+   * The trace with what its outline lacks: statements and own attributes, from the spans added so far.
+   *
+   * @param failed positions of spans that get the status error
+   */
+  refined(failed: Int32Array): Trace {
+    const { status, operation, annotated, texts, count } = this.trace;
+    const trace = {
+      ...this.trace,
+      status: status.slice(),
+      operation: operation.slice(),
+      annotated: annotated.slice(),
+      texts: [...texts],
+    };
+    failed.forEach((place) => (trace.status[place] = ERROR));
+    const known = new Map(texts.map((text, i) => [text, i]));
+    for (let place = 0; place < count; place++) {
+      const { attributes = [], events = [] } = this.detailsOf(place) ?? {};
+      const statement = statementOf(attributes);
+      if (statement) {
+        trace.operation[place] = known.get(statement) ?? trace.texts.push(statement) - 1;
+        known.set(statement, trace.operation[place]!);
+      }
+      trace.annotated[place] = Number(
+        ownAttributes(nameOf(trace, place), attributes).length > 0 || events.some(({ name }) => name !== 'exception'),
+      );
+    }
+    trace.runs = runsIn(trace);
+    this.texts = trace.texts.map((text) => text.toLowerCase());
+    return (this.trace = trace);
   }
 
   /** How another trace differs from this one. */
@@ -140,7 +167,7 @@ export class Analysis {
    */
   find(text: string): Int32Array {
     const wanted = text.trim().toLowerCase();
-    const { count, service, name } = this.trace;
+    const { count, service, name, operation } = this.trace;
     const found = new Int32Array(count);
     const has = Uint8Array.from(this.texts, (one) => (one.includes(wanted) ? 1 : 0));
     const id = /^[0-9a-f]{16}$/.test(wanted) ? halves(wanted) : undefined;
@@ -149,6 +176,7 @@ export class Analysis {
       const named =
         has[service[place]!] === 1 ||
         has[name[place]!] === 1 ||
+        has[operation[place]!] === 1 ||
         (id && this.trace.ids[2 * place] === id[0] && this.trace.ids[2 * place + 1] === id[1]);
       if (named || (this.details.size > 0 && textIn(this.detailsOf(place)).includes(wanted))) {
         found[matches++] = place;

@@ -1,4 +1,5 @@
-import { textAt } from '../api/values';
+import { textAt, textOf } from '../api/values';
+import { ownAttributes } from './framework';
 import { runsTool, TOOL_NAME, usageOf, type Usage } from './genAi';
 import { after, ERROR, nameOf, type Trace } from './model';
 import type { Details } from './otlp';
@@ -17,9 +18,9 @@ export interface Annotation {
 export interface ModelCalls {
   calls: number;
   tools: number;
-  /** Tokens. */
-  input: number;
-  output: number;
+  /** Tokens; undefined if no span has such a count. */
+  input?: number;
+  output?: number;
   models: string[];
 }
 
@@ -34,7 +35,7 @@ const MOST_EVENTS = 50;
 
 export function annotationsOf(trace: Trace, detailsOf: (place: number) => Details | undefined): Annotations {
   const spans = new Array<Annotation | undefined>(trace.count);
-  const genAi: ModelCalls = { calls: 0, tools: 0, input: 0, output: 0, models: [] };
+  const genAi: ModelCalls = { calls: 0, tools: 0, input: undefined, output: undefined, models: [] };
   // An agent's span may repeat the model and the tokens of the calls below it, or have tokens that they lack. Going
   // backwards, the last counted position shows whether there are such calls.
   let counted = Infinity;
@@ -48,6 +49,8 @@ export function annotationsOf(trace: Trace, detailsOf: (place: number) => Detail
     const end = after(trace, place);
     inputFrom[place] = Math.max(inputFrom[place + 1]!, inputFrom[end]! + (input ?? 0));
     outputFrom[place] = Math.max(outputFrom[place + 1]!, outputFrom[end]! + (output ?? 0));
+    genAi.input = input === undefined && genAi.input === undefined ? undefined : inputFrom[place];
+    genAi.output = output === undefined && genAi.output === undefined ? undefined : outputFrom[place];
     if (!details) {
       continue;
     }
@@ -64,7 +67,7 @@ export function annotationsOf(trace: Trace, detailsOf: (place: number) => Detail
       }
     }
   }
-  return { spans, genAi: { ...genAi, input: inputFrom[0]!, output: outputFrom[0]! } };
+  return { spans, genAi };
 }
 
 function messageOf({ message, attributes, events }: Details): string {
@@ -89,8 +92,14 @@ function aboutOf({ attributes }: Details, name: string): string {
     (path && (query ? `${path}?${query.replace(/^\?/, '')}` : path)) ??
     first('url.full', 'http.url')?.replace(/^https?:\/\//, '') ??
     first('http.target', 'http.route', 'messaging.destination.name', ...TOOL_NAME, 'server.address');
-  const tokens = (input ?? output) === undefined ? '' : `${input ?? 0} → ${output ?? 0} tokens`;
-  return [first('http.response.status_code', 'http.status_code'), target && !name.includes(target) && target, tokens]
+  const tokens = (input ?? output) === undefined ? '' : `${input ?? '?'} → ${output ?? '?'} tokens`;
+  const own = ownAttributes(name, attributes).map(({ key, value }) => `${key}=${textOf(value)}`);
+  return [
+    first('http.response.status_code', 'http.status_code'),
+    target && !name.includes(target) && target,
+    tokens,
+    ...own,
+  ]
     .filter(Boolean)
     .join(' ');
 }

@@ -1,5 +1,6 @@
 import { ABSENT, childrenOf, ERROR, type Trace } from './model';
-import { emptyTrace, runsIn } from './tree';
+import { runsIn } from './runs';
+import { emptyTrace } from './tree';
 
 /** Two traces in one tree. */
 export interface Comparison {
@@ -23,9 +24,9 @@ export interface Cause {
 type Pair = [a: number, b: number];
 
 /**
- * Matches roots, and then the children of matched spans: the first of a service, name and kind with the first of the
+ * Matches roots, and then the children of matched spans: the first of a service, operation and kind with the first of the
  * same, the second with the second. An unmatched span was removed or added, with all its descendants. The server's
- * `/api/v2/traces/diff` does the same.
+ * `/api/v2/traces/diff` does the same, but by names and not by statements.
  */
 export function compared(a: Trace, b: Trace): Comparison {
   const texts = [...new Set([...a.texts, ...b.texts])];
@@ -37,7 +38,7 @@ export function compared(a: Trace, b: Trace): Comparison {
   const keysOf = (trace: Trace, known: number[]) => (place: number) =>
     trace.status[place] === ABSENT
       ? -1
-      : (known[trace.service[place]!]! * texts.length + known[trace.name[place]!]!) * 8 + trace.kind[place]!;
+      : (known[trace.service[place]!]! * texts.length + known[trace.operation[place]!]!) * 8 + trace.kind[place]!;
   const match = matching(keysOf(a, textsOfA), keysOf(b, textsOfB));
 
   const pairs: Pair[] = [];
@@ -69,6 +70,7 @@ export function compared(a: Trace, b: Trace): Comparison {
     trace.length[place] = from.length[at]!;
     trace.service[place] = known[from.service[at]!]!;
     trace.name[place] = known[from.name[at]!]!;
+    trace.operation[place] = known[from.operation[at]!]!;
     trace.kind[place] = from.kind[at]!;
     trace.status[place] = from.status[at]!;
   });
@@ -127,12 +129,12 @@ function matching(
 /** The critical path covers the whole trace, so its differences add up to the difference in duration. */
 function causesOf(a: Trace, textsOfA: number[], b: Trace, textsOfB: number[]): Cause[] {
   const causes = new Map<string, Cause>();
-  const add = ({ path, service, name, status }: Trace, texts: number[], sign: number) =>
+  const add = ({ path, service, operation, status }: Trace, texts: number[], sign: number) =>
     path.place.forEach((place, i) => {
       if (status[place] === ABSENT) {
         return;
       }
-      const cause = { service: texts[service[place]!]!, name: texts[name[place]!]!, by: 0 };
+      const cause = { service: texts[service[place]!]!, name: texts[operation[place]!]!, by: 0 };
       const key = `${cause.service} ${cause.name}`;
       const known = causes.get(key) ?? cause;
       causes.set(key, known);

@@ -21,6 +21,8 @@ const MODEL = [
   'ai.response.model',
   'ai.model.id',
   'llm.model_name',
+  'llm.response.model',
+  'llm.request.model',
   'embedding.model_name',
 ];
 const INPUT_TOKENS = [
@@ -38,17 +40,25 @@ const OUTPUT_TOKENS = [
   'ai.usage.completionTokens',
   'llm.token_count.completion',
 ];
+/** On a span that names a model, tokens may also have the keys of a provider's API, such as `usage.prompt_tokens`. */
+const PROVIDERS_INPUT = /^(\w+\.)?(response\.)?(usage(_?metadata)?[._])?(input|prompt)_?token(s|_?count)$/i;
+const PROVIDERS_OUTPUT =
+  /^(\w+\.)?(response\.)?(usage(_?metadata)?[._])?(output|completion|candidates)_?token(s|_?count)$/i;
 export const TOOL_NAME = ['gen_ai.tool.name', 'ai.toolCall.name', 'tool.name'];
 
 export function usageOf(attributes: Attribute[]): Usage {
   // Most spans are not of models, and this runs for each span of a trace.
   const own = attributes.filter(({ key }) => /^(gen_ai|ai|llm|embedding)\./.test(key));
   const texts = (keys: string[]) => (own.length > 0 ? keys.map((key) => textAt(own, key)) : []);
-  const tokens = (keys: string[]) => {
-    const count = texts(keys).find((text) => /^\d+$/.test(text ?? ''));
+  const model = texts(MODEL).find(Boolean);
+  const tokens = (keys: string[], ofProviders: RegExp) => {
+    const others = model ? attributes.filter(({ key }) => ofProviders.test(key) && !/cache|max/i.test(key)) : [];
+    const count = [...texts(keys), ...others.map(({ value }) => textOf(value))].find((text) =>
+      /^\d+$/.test(text ?? ''),
+    );
     return count === undefined ? undefined : Number(count);
   };
-  return { model: texts(MODEL).find(Boolean), input: tokens(INPUT_TOKENS), output: tokens(OUTPUT_TOKENS) };
+  return { model, input: tokens(INPUT_TOKENS, PROVIDERS_INPUT), output: tokens(OUTPUT_TOKENS, PROVIDERS_OUTPUT) };
 }
 
 export function runsTool(attributes: Attribute[]): boolean {

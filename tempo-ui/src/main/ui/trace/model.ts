@@ -31,6 +31,10 @@ export interface Trace {
   /** Indexes in `texts`. */
   service: Uint32Array;
   name: Uint32Array;
+  /** The statement of a database query, once the values of the spans have been read; otherwise the name. */
+  operation: Uint32Array;
+  /** 1 for a layer of a framework on which the application has recorded something, also only once values have been read. */
+  annotated: Uint8Array;
   /** OTLP's numbers; {@link ABSENT} in `status` marks a parent that has not been received. */
   kind: Uint8Array;
   status: Uint8Array;
@@ -48,12 +52,12 @@ export interface CriticalPath {
   to: Float64Array;
 }
 
-/** Runs of siblings that repeat, sorted by position: equal ones, or the same few in turn, as a loop makes them. */
+/** Runs of siblings that repeat, sorted by position: equal ones, or the same few in any order, as a loop makes them. */
 export interface Runs {
   first: Int32Array;
   /** The position after the last sibling and its descendants. */
   end: Int32Array;
-  /** The number of repetitions, and of siblings in each. */
+  /** The number of repetitions, and of different siblings. */
   count: Uint32Array;
   period: Uint8Array;
   /** Total nanoseconds. */
@@ -140,13 +144,19 @@ export function errorsIn({ status }: Trace): Int32Array {
   return Int32Array.from(errors);
 }
 
-/** The names of the siblings that a run repeats. */
+/** What tells a span's work from that of others in its service: its statement, or else its name. */
+export function operationOf(trace: Trace, place: number): string {
+  return trace.texts[trace.operation[place]!] ?? '';
+}
+
+/** The operations that a run repeats. Statements say most, and come first. */
 export function namesInRun(trace: Trace, run: number): string[] {
-  const names: string[] = [];
-  for (let place = trace.runs.first[run]!; names.length < trace.runs.period[run]!; place = after(trace, place)) {
-    names.push(nameOf(trace, place));
+  const { first, end, period } = trace.runs;
+  const found = new Map<string, boolean>();
+  for (let place = first[run]!; place < end[run]! && found.size < period[run]!; place = after(trace, place)) {
+    found.set(operationOf(trace, place), trace.operation[place] !== trace.name[place]);
   }
-  return names;
+  return [...found].sort(([, a], [, b]) => Number(b) - Number(a)).map(([name]) => name);
 }
 
 /** The position of the first span that has been received: the root, if it has been. */

@@ -86,13 +86,19 @@ export class OpenTrace {
     return this.isFile ? diagnosisOfSpans(await this.analyst.otlp(), signal) : diagnosisOf(this.id, signal);
   }
 
-  /** The same trace, with the status error on all spans that the server finds to have failed. */
-  async withOutcomes(signal: AbortSignal): Promise<OpenTrace> {
-    if (this.isFile || !this.hasValues || this.trace.count === 0) {
+  /**
+   * The same trace with what only the values of its spans tell: the statements of queries, and the status error on all
+   * spans that the server finds to have failed.
+   */
+  async refined(signal: AbortSignal): Promise<OpenTrace> {
+    if (!this.hasValues || this.trace.count === 0) {
       return this;
     }
-    const places = await this.find('{ span:outcome = "failed" && status != error }', signal);
-    return places.length === 0 ? this : this.with(await this.analyst.markFailed(places), this.moves);
+    const [failed] = await Promise.all([
+      this.isFile ? new Int32Array() : this.find('{ span:outcome = "failed" && status != error }', signal),
+      this.readWhole(),
+    ]);
+    return this.with(await this.analyst.refined(failed), this.moves);
   }
 
   /** Whether the browser can hold the values of all spans. */

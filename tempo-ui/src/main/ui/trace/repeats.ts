@@ -14,12 +14,13 @@ const LEAST_CALLS = 10;
 const LEAST_SHARE = 0.1;
 const MOST = 3;
 
-/** The repeated calls that take most time, wherever they are in the trace. Calls are client spans, and spans without children. */
+/** The repeated calls that take most time, wherever they are in the trace. Calls are client spans, and spans without
+ * children. `TraceCalls` does the same for the command line and MCP. */
 export function repeatsIn(trace: Trace): Repeat[] {
   const groups = new Map<number, number[]>();
   for (let place = 0; place < trace.count; place++) {
     if (trace.status[place] !== ABSENT && (trace.kind[place] === CLIENT || trace.below[place] === 0)) {
-      const key = trace.service[place]! * trace.texts.length + trace.name[place]!;
+      const key = trace.service[place]! * trace.texts.length + trace.operation[place]!;
       const places = groups.get(key);
       if (places) {
         places.push(place);

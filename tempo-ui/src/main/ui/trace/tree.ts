@@ -1,15 +1,13 @@
 import { hasMisfits } from './clocks';
-import { ABSENT, after, childrenOf, endOf, ERROR, type Runs, type Trace } from './model';
+import { ABSENT, childrenOf, endOf, type Trace } from './model';
 import type { Outline } from './outline';
+import { runsIn } from './runs';
 import { measure } from './times';
-
-const LEAST_RUN = 10;
-const LONGEST_PERIOD = 4;
 
 export function treeOf({ start, texts, spans, message }: Outline): Trace {
   const received = spans.start.length;
   const count = spans.ids.length / 2;
-  const { order, parent, depth, below } = inOrder(spans.parent, received, count);
+  const { order, parent, depth, below } = inOrder(spans, count);
   const trace: Trace = {
     ...emptyTrace(count),
     start,
@@ -28,7 +26,7 @@ export function treeOf({ start, texts, spans, message }: Outline): Trace {
       trace.from[place] = spans.start[i]!;
       trace.length[place] = spans.duration[i]!;
       trace.service[place] = spans.service[i]!;
-      trace.name[place] = spans.name[i]!;
+      trace.name[place] = trace.operation[place] = spans.name[i]!;
       trace.kind[place] = spans.kind[i]!;
       trace.status[place] = spans.status[i]!;
       trace.events[place] = spans.events[i]!;
@@ -60,6 +58,8 @@ export function emptyTrace(count: number): Trace {
     self: new Float64Array(count),
     service: new Uint32Array(count),
     name: new Uint32Array(count),
+    operation: new Uint32Array(count),
+    annotated: new Uint8Array(count),
     kind: new Uint8Array(count),
     status: new Uint8Array(count),
     events: new Uint32Array(count),
@@ -75,8 +75,23 @@ export function emptyTrace(count: number): Trace {
   };
 }
 
-/** Depth-first order; siblings keep their input order, which is by start time. */
-function inOrder(parents: ArrayLike<number>, received: number, count: number) {
+/** The spans by start, as they come, and then by end. Node.js gives spans that begin in one millisecond the same start. */
+function byTime({ start, duration }: Outline['spans']): Int32Array {
+  const order = new Int32Array(start.length).map((_, i) => i);
+  for (let from = 0, to = 1; from < order.length; from = to++) {
+    while (start[to] === start[from]) {
+      to++;
+    }
+    if (to > from + 1) {
+      order.subarray(from, to).sort((a, b) => duration[a]! - duration[b]! || a - b);
+    }
+  }
+  return order;
+}
+
+/** Depth-first order, with siblings {@link byTime}. */
+function inOrder(spans: Outline['spans'], count: number) {
+  const [parents, received] = [spans.parent, spans.start.length];
   const first = new Int32Array(count).fill(-1);
   const next = new Int32Array(count).fill(-1);
   // The children of a missing parent are placed where the first of them would be.
@@ -91,7 +106,7 @@ function inOrder(parents: ArrayLike<number>, received: number, count: number) {
       tops.push(parent);
     }
   }
-  for (let i = received - 1; i >= 0; i--) {
+  for (const i of byTime(spans).reverse()) {
     const parent = parents[i]!;
     if (parent >= 0) {
       next[i] = first[parent]!;
@@ -137,63 +152,4 @@ function standIn(trace: Trace, place: number): void {
   trace.from[place] = from;
   trace.length[place] = to - from;
   trace.status[place] = ABSENT;
-}
-
-/**
- * Runs of siblings whose services and names repeat many times. Those that contain errors are not mixed with the others.
- */
-export function runsIn(trace: Trace): Runs {
-  const found: { first: number; end: number; count: number; period: number; total: number }[] = [];
-  const errorsBefore = new Uint32Array(trace.count + 1);
-  trace.status.forEach((status, place) => (errorsBefore[place + 1] = errorsBefore[place]! + Number(status === ERROR)));
-  const hasErrors = (place: number) => errorsBefore[after(trace, place)]! > errorsBefore[place]!;
-  const repeats = (a: number, b: number) => alike(trace, a, b) && hasErrors(a) === hasErrors(b);
-  const runAt = (siblings: number[], at: number) => {
-    for (let period = 1; period <= LONGEST_PERIOD; period++) {
-      let end = at + period;
-      while (end < siblings.length && repeats(siblings[end - period]!, siblings[end]!)) {
-        end++;
-      }
-      const count = Math.floor((end - at) / period);
-      if (count >= LEAST_RUN) {
-        const members = siblings.slice(at, at + count * period);
-        const total = members.reduce((sum, place) => sum + trace.length[place]!, 0);
-        return { first: members[0]!, end: after(trace, members.at(-1)!), count, period, total };
-      }
-    }
-    return undefined;
-  };
-  const look = (parent: number) => {
-    const siblings = childrenOf(trace, parent);
-    for (let at = 0; at + LEAST_RUN <= siblings.length;) {
-      const run = runAt(siblings, at);
-      if (run) {
-        found.push(run);
-      }
-      at += run ? run.count * run.period : 1;
-    }
-  };
-  look(-1);
-  for (let place = 0; place < trace.count; place++) {
-    if (trace.below[place]! >= LEAST_RUN) {
-      look(place);
-    }
-  }
-  found.sort((a, b) => a.first - b.first);
-  return {
-    first: Int32Array.from(found, (run) => run.first),
-    end: Int32Array.from(found, (run) => run.end),
-    count: Uint32Array.from(found, (run) => run.count),
-    period: Uint8Array.from(found, (run) => run.period),
-    total: Float64Array.from(found, (run) => run.total),
-  };
-}
-
-function alike(trace: Trace, a: number, b: number): boolean {
-  return (
-    trace.service[a] === trace.service[b] &&
-    trace.name[a] === trace.name[b] &&
-    trace.status[a] !== ABSENT &&
-    trace.status[b] !== ABSENT
-  );
 }

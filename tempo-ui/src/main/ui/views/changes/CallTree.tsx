@@ -65,7 +65,7 @@ export function CallTree({ changes: { tree, findings, omittedNodes } }: { change
                     <Service name={node.service || 'unnamed'} />{' '}
                     {visible(node.peer ? `${node.operation} to ${node.peer}` : node.operation)}
                     {node.depth === 0 && (
-                      <span class="hint">{` ${node.baseline?.requests ?? 0} → ${count(node.current?.requests ?? 0, 'trace')}`}</span>
+                      <span class="hint">{` ${node.baseline?.requests ?? 0} → ${count(node.current?.requests ?? 0, 'trace')} in the sample`}</span>
                     )}
                   </th>
                   <Both node={node} text={({ calls }) => String(Number(calls.toPrecision(calls < 10 ? 2 : 3)))} />

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 
-import type { Changes, Finding, Side } from '../../api/changes';
+import type { CallNode, Changes, Finding, Sides } from '../../api/changes';
 import { visible } from '../../api/values';
 import { amount, count, shortened } from '../../parts/format';
 import { linkTo } from '../../state/url';
@@ -23,17 +23,18 @@ export function isWorse({ kind, usual }: Finding): boolean {
 /** The differences in words, each with the way to its traces. */
 export function Findings({
   changes: { findings: all, omittedFindings, tree },
-  current: { range },
+  sides,
 }: {
   changes: Changes;
-  current: Side;
+  sides: Sides;
 }) {
   const [isWhole, setWhole] = useState(false);
   const findings = folded(all, tree);
   // Improvements must not look like the news while something is worse.
   const isFolded = ({ kind }: Finding) => kind === 'faster' && all.some(isWorse);
   const shown = isWhole ? findings : findings.filter(({ finding }) => !isFolded(finding)).slice(0, AT_FIRST);
-  const times = { start: String(range.start), end: String(range.end) };
+  const nodes = new Map(tree.map((node) => [node.id, node]));
+  const rootOf = (node: CallNode): CallNode => (node.parent === null ? node : rootOf(nodes.get(node.parent)!));
   if (findings.length === 0) {
     return (
       <p class="unchanged">
@@ -47,12 +48,24 @@ export function Findings({
       <ol class="findings">
         {shown.map(({ finding, consequences }) => {
           const { kind, text, message, query, example, baselineExample, shared, usual } = finding;
+          const calls = finding.nodes.flatMap((id) => nodes.get(id) ?? []);
+          const routes = [...new Set(calls.filter(({ depth }) => depth > 0).map((node) => rootOf(node).operation))];
+          // A call that is no longer made has traces only in the baseline.
+          const { range } = calls.length > 0 && calls.every(({ current }) => !current) ? sides.baseline : sides.current;
+          const times = { start: String(range.start), end: String(range.end) };
           return (
             <li class={isWorse(finding) ? 'worse' : 'better'}>
-              <span class="kind" title={usual ? 'It was the same before the selected time' : undefined}>
-                {usual ? 'Always so' : KINDS[kind]}
-              </span>
-              <b>{visible(text)}</b>
+              <span class="kind">{usual ? 'Not new' : KINDS[kind]}</span>
+              <b>
+                {visible(text)}{' '}
+                {routes.length > 0 && (
+                  <small class="hint">
+                    {visible(
+                      `in ${routes[0]}${routes.length > 1 ? ` and ${count(routes.length - 1, 'other request')}` : ''}`,
+                    )}
+                  </small>
+                )}
+              </b>
               <span class="links">
                 {example && (
                   <a href={linkTo({ ...times, q: query, p: 'trace', id: example.traceID, span: example.spanID })}>
@@ -69,6 +82,12 @@ export function Findings({
                 )}
                 <a href={linkTo({ ...times, q: query })}>Traces</a>
               </span>
+              {usual && (
+                <p class="shared">
+                  The arrow leads from the baseline to the selected traces, which already differed in this before the
+                  selected time.
+                </p>
+              )}
               {message && (
                 <p class="shared">
                   <q>{visible(shortened(message, 240))}</q>

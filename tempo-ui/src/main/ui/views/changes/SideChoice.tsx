@@ -13,6 +13,7 @@ import { selecting } from '../../query/spanFilters';
 import { useAnswer, type Answer } from '../../state/answer';
 import { latestOf, type Range } from '../../state/range';
 import { change, show, type View } from '../../state/url';
+import type { Restart } from './runs';
 import { slowestFilter } from './slowest';
 
 const BASELINES: Record<Against, string> = {
@@ -30,17 +31,19 @@ export function SideChoice({
   range,
   releases,
   incidents,
+  restart,
 }: {
   view: View;
   range: Range;
   releases: Answer<Release[] | undefined>;
   incidents: Incident[];
+  restart: Restart | undefined;
 }) {
   const against = againstOf(view);
   const { q, since, start, end } = view;
   return (
     <div class="side-choice">
-      {isEarlierTime(against) && <Times view={view} range={range} incidents={incidents} />}
+      {isEarlierTime(against) && <Times view={view} range={range} incidents={incidents} restart={restart} />}
       {against === 'rest' && <Selection view={view} range={range} />}
       {against === 'version' && releases.failure !== undefined && <Problem failure={releases.failure} />}
       {against === 'version' && releases.value && <Versions view={view} releases={releases.value} />}
@@ -51,7 +54,7 @@ export function SideChoice({
           onChange={(event) => show({ p: 'changes', q, since, start, end, against: event.currentTarget.value })}
         >
           {Object.entries(BASELINES).map(([name, text]) => (
-            <option value={name}>{text}</option>
+            <option value={name}>{name === 'before' && isOfRuns(view, restart) ? 'the previous run' : text}</option>
           ))}
         </select>
       </label>
@@ -60,31 +63,64 @@ export function SideChoice({
   );
 }
 
-function Times({ view, range, incidents }: { view: View; range: Range; incidents: Incident[] }) {
+/** The parameters that compare the last run of a service with the one before. */
+export function comparingRuns({ previous, last }: Restart, { end }: Range): View {
+  const [selstart, selend, basestart, baseend] = [
+    last,
+    Math.max(end, last + 1),
+    Math.min(previous, last - 2),
+    last - 1,
+  ].map(String);
+  return { against: 'before', selstart, selend, basestart, baseend };
+}
+
+function isOfRuns({ selstart, basestart }: View, restart: Restart | undefined): boolean {
+  return restart !== undefined && basestart !== undefined && selstart === String(restart.last);
+}
+
+function Times({
+  view,
+  range,
+  incidents,
+  restart,
+}: {
+  view: View;
+  range: Range;
+  incidents: Incident[];
+  restart: Restart | undefined;
+}) {
   const against = againstOf(view);
   const now = against === 'before' ? latestOf(range) : range;
   const latest = `The last ${duration(1e9 * (now.end - now.start))}`;
-  const chosen = incidents.findIndex(
-    (one) => comparing(one).selstart === view.selstart && view.basestart !== undefined,
-  );
-  const choose = (incident: Incident | undefined) =>
-    change(incident ? comparing(incident) : { against, ...WHOLE_TIME });
+  const choices = [
+    ...(restart
+      ? [
+          {
+            text: `The last run of ${restart.service}, since ${time(1000 * restart.last)}`,
+            to: comparingRuns(restart, range),
+          },
+        ]
+      : []),
+    ...incidents.map((one) => ({
+      text: `${INCIDENT_KINDS[one.kind]} in ${one.service || 'all services'}, ${periodOf(one)}`,
+      to: comparing(one),
+    })),
+  ];
+  const chosen = choices.findIndex(({ to }) => to.selstart === view.selstart && view.basestart !== undefined);
   return (
     <p class="selection">
       {selectedRange(view) && chosen < 0 ? (
         <SelectedTime view={view} />
-      ) : incidents.length === 0 ? (
+      ) : choices.length === 0 ? (
         latest
       ) : (
         <select
           aria-label="Current time"
           value={chosen}
-          onChange={(event) => choose(incidents[Number(event.currentTarget.value)])}
+          onChange={(event) => change(choices[Number(event.currentTarget.value)]?.to ?? { against, ...WHOLE_TIME })}
         >
-          {incidents.map((one, i) => (
-            <option value={i}>
-              {visible(`${INCIDENT_KINDS[one.kind]} in ${one.service || 'all services'}, ${periodOf(one)}`)}
-            </option>
+          {choices.map(({ text }, i) => (
+            <option value={i}>{visible(text)}</option>
           ))}
           <option value={-1}>{latest}</option>
         </select>

@@ -18,9 +18,13 @@ import { CANCELLED } from '../../state/work';
 import { CallTree } from './CallTree';
 import { DifferingAttributes } from './DifferingAttributes';
 import { Findings } from './Findings';
-import { parametersOf, SideChoice } from './SideChoice';
+import { lastRestart, type Restart } from './runs';
+import { comparingRuns, parametersOf, SideChoice } from './SideChoice';
 import { SidesChart } from './SidesChart';
 import { isComparable, useAttributes } from './useAttributes';
+
+/** Runs of an application are looked for only among so few spans. */
+const FEW_SPANS = 50_000;
 
 /** How two sets of traces differ: in words, by attribute, and call by call. */
 export function WhatChanged() {
@@ -35,6 +39,17 @@ export function WhatChanged() {
       fits && whole ? filledPart(selecting(view.q ?? ''), whole, signal).catch(() => undefined) : undefined,
     [fits && view.q, fits, whole],
   );
+  // Unlike the rest, this is not repeated when the clock moves the range.
+  const looksForRuns = fits && filled.value !== undefined && filled.value.spans <= FEW_SPANS;
+  const runs = useMemo(() => ({}), [looksForRuns, view.q, view.since, view.tenant, again]);
+  const found = useAnswer(
+    async (signal) => ({
+      runs,
+      restart: looksForRuns ? await lastRestart(view.q ?? '', asked, signal).catch(() => undefined) : undefined,
+    }),
+    [runs],
+  );
+  const isFitting = fits && (filled.running || (found.value?.runs !== runs && found.failure === undefined));
   useEffect(() => {
     document.title = 'What changed – tempo';
   }, []);
@@ -42,7 +57,12 @@ export function WhatChanged() {
     <>
       <QueryBar view={view} action="Compare" onAgain={() => setAgain((n) => n + 1)} />
       {whole ? (
-        <Comparison address={view} range={(fits && filled.value) || whole} isFitting={fits && filled.running} />
+        <Comparison
+          address={view}
+          range={(fits && filled.value?.part) || whole}
+          restart={found.value?.restart}
+          isFitting={isFitting}
+        />
       ) : (
         <Loading text="Comparing …" />
       )}
@@ -50,12 +70,23 @@ export function WhatChanged() {
   );
 }
 
-function Comparison({ address, range, isFitting }: { address: View; range: Range; isFitting: boolean }) {
+function Comparison({
+  address,
+  range,
+  restart,
+  isFitting,
+}: {
+  address: View;
+  range: Range;
+  restart: Restart | undefined;
+  isFitting: boolean;
+}) {
   const against = againstOf(address);
   const releases = useReleases(range, against === 'version');
   const query = selecting(address.q ?? '');
-  // Until the user chooses, the newest incident is compared; or of versions, those of the newest release.
-  const opensOnIncident = against === 'before' && !address.against && !address.selstart;
+  // Until the user chooses, the last run of an application or else the newest incident is compared; or of versions, those of the newest release.
+  const isUnchosen = against === 'before' && !address.against && !address.selstart;
+  const opensOnIncident = isUnchosen && !restart;
   const found = useAnswer(
     async (signal) =>
       against === 'before'
@@ -69,7 +100,9 @@ function Comparison({ address, range, isFitting }: { address: View; range: Range
       ? { ...address, ...parametersOf(releases.value?.[0]) }
       : opensOnIncident && incidents[0]
         ? { ...address, ...comparing(incidents[0]) }
-        : address;
+        : isUnchosen && restart
+          ? { ...address, ...comparingRuns(restart, range) }
+          : address;
   // The first render of another query or range still has the incidents of the last one, which must not be compared.
   const isByClock = useMemo(byClock, [query, range]);
   const isOutdated = found.value !== undefined && (found.value.query !== query || found.value.range !== range);
@@ -103,7 +136,7 @@ function Comparison({ address, range, isFitting }: { address: View; range: Range
   const attributes = hasBothSides && <DifferingAttributes {...value} failure={loaded.failure} view={view} />;
   return (
     <>
-      <SideChoice view={view} range={range} releases={releases} incidents={incidents} />
+      <SideChoice view={view} range={range} releases={releases} incidents={incidents} restart={restart} />
       {found.failure !== undefined && failure === undefined && (
         <Problem failure={found.failure} part="Not checked for incidents" />
       )}
@@ -116,10 +149,11 @@ function Comparison({ address, range, isFitting }: { address: View; range: Range
           <div class="sides" role="status">
             <SideSummary look="selected" name="Current" figures={value.changes.current} />
             <SideSummary look="others" name="Baseline" figures={value.changes.baseline} />
+            <p class="hint">Traces include background work, which Search does not count as requests.</p>
           </div>
           {leadsWithAttributes && attributes}
           {(hasBothSides || value.changes.findings.length > 0) && (
-            <Findings changes={{ ...value.changes, findings }} current={value.sides.current} />
+            <Findings changes={{ ...value.changes, findings }} sides={value.sides} />
           )}
           {loaded.running && !leadsWithAttributes && findings.length > 0 && (
             <p class="hint older">Looking for what these calls have in common …</p>
@@ -159,8 +193,8 @@ function SideSummary({
       <span>
         <b>{name}</b>{' '}
         {sample.traces === 0
-          ? 'no requests'
-          : `${amount(failedShare, 'share')} failed of ${about(sample.sampled, count(sample.total, 'request'))} · median ${duration(1e6 * medianMs)} · p95 ${duration(1e6 * p95Ms)}`}
+          ? 'no traces'
+          : `${amount(failedShare, 'share')} failed of ${about(sample.sampled, count(sample.total, 'trace'))} · median ${duration(1e6 * medianMs)} · p95 ${duration(1e6 * p95Ms)}`}
       </span>
     </p>
   );

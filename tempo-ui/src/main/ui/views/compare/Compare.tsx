@@ -8,10 +8,12 @@ import { Problem, Service } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
 import { change, linkTo, useView } from '../../state/url';
 import { changeOf, type Change, type Comparison } from '../../trace/comparison';
+import { frameworkSpansIn } from '../../trace/framework';
 import { after, idOf, nameOf, placeOf, serviceOf, type Trace } from '../../trace/model';
 import { OpenTrace } from '../../trace/openTrace';
 import { foldingOf, foldingText, revealing, rowsOf, turned } from '../../trace/rows';
 import { typicalFor, type Typical } from '../../trace/typical';
+import { FrameworkSwitch } from '../trace/FrameworkSwitch';
 import { ChangedFields, DetailsOfBoth } from './ChangedFields';
 import { ComparedSpans } from './ComparedSpans';
 
@@ -19,7 +21,7 @@ import { ComparedSpans } from './ComparedSpans';
 export function Compare() {
   const { a, b, typical, tenant } = useView();
   const { value: second, failure } = useAnswer(
-    async (signal) => (b ? (await OpenTrace.read(b, signal)).withOutcomes(signal) : undefined),
+    async (signal) => (b ? (await OpenTrace.read(b, signal)).refined(signal) : undefined),
     [b, tenant],
   );
   const wantsTypical = !a || typical !== undefined;
@@ -33,7 +35,7 @@ export function Compare() {
     }
   }, [partners]);
   const first = useAnswer(
-    async (signal) => (a ? (await OpenTrace.read(a, signal)).withOutcomes(signal) : undefined),
+    async (signal) => (a ? (await OpenTrace.read(a, signal)).refined(signal) : undefined),
     [a, tenant],
   );
   const both = useAnswer(
@@ -164,13 +166,23 @@ function Differences({ first, second, both }: { first: OpenTrace; second: OpenTr
     () => Array.from({ length: trace.count }, (_, place) => changeOf(both, first.trace, second.trace, place)),
     [both],
   );
-  const changed = useMemo(() => changes.flatMap((one, place) => (one ? [place] : [])), [changes]);
+  // A layer has a row if the waterfall of either trace gives it one.
+  const framework = useMemo(() => {
+    const [inA, inB] = [frameworkSpansIn(first.trace), frameworkSpansIn(second.trace)];
+    return Uint8Array.from(both.a, (a, place) => (inA[a] ?? 1) & (inB[both.b[place]!] ?? 1));
+  }, [both]);
+  const skipped = view.framework ? undefined : framework;
+  const changed = useMemo(
+    () => changes.flatMap((one, place) => (one && !skipped?.[place] ? [place] : [])),
+    [changes, skipped],
+  );
+  const { value: annotations } = useAnswer(() => Promise.all([first.annotations(), second.annotations()]), [both]);
   const selected = useMemo(() => placeOf(trace, view.span), [trace, view.span]);
   const folding = useMemo(() => revealing(trace, foldingOf(trace, view.fold), selected), [trace, view.fold, selected]);
   const only = view.only === '1';
   const rows = useMemo(
-    () => rowsOf(trace, folding, only ? changed : undefined, selected),
-    [trace, folding, only, changed, selected],
+    () => rowsOf(trace, folding, only ? changed : undefined, selected, skipped),
+    [trace, folding, only, changed, selected, skipped],
   );
   const select = (place: number) => change({ span: place < 0 ? undefined : idOf(trace, place) }, true);
   const { value: outcome, failure } = useAnswer(
@@ -197,11 +209,12 @@ function Differences({ first, second, both }: { first: OpenTrace; second: OpenTr
         {!fields && (
           <div class="find">
             {(Object.keys(WORDS) as (keyof typeof WORDS)[]).map((kind) => {
-              const spans = changes.filter((one) => one === kind).length;
+              const spans = changed.filter((place) => changes[place] === kind).length;
               return (
                 spans > 0 && <span class={`change ${kind}`}>{`${spans.toLocaleString('en')} ${WORDS[kind]}`}</span>
               );
             })}
+            <FrameworkSwitch spans={framework.reduce((sum, marked) => sum + marked, 0)} />
             <label class="check">
               <input
                 type="checkbox"
@@ -223,6 +236,7 @@ function Differences({ first, second, both }: { first: OpenTrace; second: OpenTr
               second={second.trace}
               both={both}
               changes={changes}
+              annotations={annotations}
               rows={rows}
               folding={folding}
               selected={selected}
@@ -284,7 +298,7 @@ function verdictOn({ trace, causes }: Comparison, before: number, after: number)
       .slice(0, 3)
       .map(
         (cause) =>
-          `${visible(trace.texts[cause.service] || 'unnamed')} ${visible(trace.texts[cause.name] ?? '')} (${signed(cause.by)})`,
+          `${visible(trace.texts[cause.service] || 'unnamed')} ${visible(shortened(trace.texts[cause.name] ?? '', 100))} (${signed(cause.by)})`,
       )
       .join(', ');
   const [most, against] = [named(by > 0), named(by < 0)];

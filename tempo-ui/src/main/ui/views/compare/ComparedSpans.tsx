@@ -1,11 +1,13 @@
 import type { ComponentChildren } from 'preact';
 
 import { duration, signed } from '../../parts/format';
+import type { Annotations } from '../../trace/annotations';
 import type { Change, Comparison } from '../../trace/comparison';
 import { after, endOf, type Trace } from '../../trace/model';
 import type { Folding, Rows } from '../../trace/rows';
 import { Bar, Beside, JoinedParts, type Part } from '../trace/Bars';
 import { SpanTree, type SpanRow, type Window } from '../trace/SpanTree';
+import { About } from '../trace/Waterfall';
 
 /** Labels take this multiple of a duration label's width, but at most this percentage of the total width. */
 const WIDER = 1.7;
@@ -16,6 +18,8 @@ interface Props {
   second: Trace;
   both: Comparison;
   changes: Change[];
+  /** Of the first trace and of the second. */
+  annotations: (Annotations | undefined)[] | undefined;
   rows: Rows;
   folding: Folding;
   selected: number;
@@ -25,7 +29,9 @@ interface Props {
 
 /** Two bars for each span: the upper for the first trace, the lower for the second. */
 export function ComparedSpans(props: Props) {
-  const { first, second, both, changes } = props;
+  const { first, second, both, changes, annotations } = props;
+  const annotationOf = (place: number) =>
+    annotations?.[1]?.spans[both.b[place]!] ?? annotations?.[0]?.spans[both.a[place]!];
   // With room for a text after the last bar.
   const window: Window = { from: 0, to: Math.max(1, both.trace.duration * 1.25) };
   return (
@@ -36,7 +42,7 @@ export function ComparedSpans(props: Props) {
       title="Time in both traces"
       first={undefined}
       stateOf={({ place, run }) => (run < 0 && changes[place] ? `change ${changes[place]}` : '')}
-      marksOf={() => null}
+      marksOf={({ place, run }) => run < 0 && <About annotation={annotationOf(place)} events={0} />}
       timesOf={(row, label) => {
         const before = timesIn(both.trace, first, both.a, row, window);
         const now = timesIn(both.trace, second, both.b, row, window);
@@ -54,12 +60,12 @@ export function ComparedSpans(props: Props) {
               <Bar window={window} kind="after" {...part} />
             ))}
             <Beside window={window} {...place} label={fitsBefore ? wanted : 0}>
-              {textFor(changes[row.place]!, row, before, now)}
+              {textFor(changes[row.place]!, both.trace.runs.period[row.run], before, now)}
             </Beside>
           </>
         );
       }}
-      causes={[both, changes]}
+      causes={[both, changes, annotations]}
     />
   );
 }
@@ -86,10 +92,11 @@ function timesIn(tree: Trace, trace: Trace, places: Int32Array, { place, run }: 
   return { bars: joined.parts, spans, total };
 }
 
-function textFor(change: Change, { run }: SpanRow, before: Times, now: Times): ComponentChildren {
+/** @param period the spans in a round of the row's loop; undefined for the row of one span */
+function textFor(change: Change, period: number | undefined, before: Times, now: Times): ComponentChildren {
   const by = now.total - before.total;
-  if (run >= 0 && before.spans !== now.spans) {
-    return `${before.spans} → ${now.spans} spans, ${signed(by)}`;
+  if (period && before.spans !== now.spans) {
+    return `${Math.floor(before.spans / period)} → ${Math.floor(now.spans / period)} ${period > 1 ? 'rounds' : 'spans'}, ${signed(by)}`;
   }
   if (before.spans === 0 || now.spans === 0) {
     return (

@@ -7,6 +7,7 @@ import { visible } from '../../api/values';
 import { hue } from '../../parts/colour';
 import { amount, count, duration, failedText } from '../../parts/format';
 import { Service } from '../../parts/Parts';
+import { serviceLink } from '../../parts/services';
 import { FAILED, narrowed } from '../../query/conditions';
 import { selecting } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
@@ -153,6 +154,13 @@ function Row({ view, by, spans, range, groups, group, most }: Props & { group: G
     groups.some((one) => one !== group && one.name === group.name && one.service === group.service);
   const name = group.name === undefined ? <em>without</em> : visible(isTwin ? literal : group.name) || <em>empty</em>;
   const [p50, p95, p99] = group.quantiles.map((seconds) => amount(seconds, 'seconds')) as [string, string, string];
+  const isOfService = view.p === 'service';
+  const [target, title] =
+    by === SERVICE && group.service
+      ? [serviceLink(group.service, view), 'Open the page of this service']
+      : isOfService
+        ? [linkTo({ ...times(view), q: counted }), 'Show its traces']
+        : [linkChoosing({ q: inside, by: undefined }), 'Show only these'];
   const failed = failedText(group.failed, group.spans);
   return (
     <tr
@@ -160,13 +168,9 @@ function Row({ view, by, spans, range, groups, group, most }: Props & { group: G
       style={group.service === undefined ? undefined : hue(group.service)}
     >
       <th scope="row">
-        {by === 'name' && <Service name={group.service || 'unnamed'} />}
+        {by === 'name' && !isOfService && <Service name={group.service || 'unnamed'} />}
         {inside ? (
-          <a
-            class={by === SERVICE ? 'service' : ''}
-            href={linkChoosing({ q: inside, by: undefined })}
-            title="Explore only these"
-          >
+          <a class={by === SERVICE ? 'service' : ''} href={target} title={title}>
             {name}
           </a>
         ) : (

@@ -6,9 +6,10 @@ import type { Unit } from '../../api/metrics';
 import { search as searchTraces, type SearchAnswer } from '../../api/search';
 import { visible } from '../../api/values';
 import { Chart } from '../../parts/Chart';
-import { factsOf, titleOf } from '../../parts/IncidentLines';
+import { factsOf, titleOf } from '../../parts/IncidentCard';
 import { changesLink, periodOf, rangeOfIncident } from '../../parts/incidents';
 import { Loading, Problem, Warnings } from '../../parts/Parts';
+import { serviceLink } from '../../parts/services';
 import { stagesOf } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
 import { pause } from '../../state/clock';
@@ -62,7 +63,7 @@ export function IncidentPage({ view }: { view: View }) {
   if (!incident) {
     return failure === undefined ? <Loading text="Looking for the incident …" /> : <Problem failure={failure} />;
   }
-  const { cause, example, severity } = incident;
+  const { cause, example, severity, service } = incident;
   const range = rangeOfIncident(incident, incident.chart!.startUnixMs / 1000);
   const during = { start: String(range.start), end: String(range.end) };
   return (
@@ -80,6 +81,14 @@ export function IncidentPage({ view }: { view: View }) {
           <p class="hint">{visible(text)}</p>
         ))}
         <p class="hint">
+          {service && (
+            <>
+              <a
+                href={serviceLink(service, incident.ongoing ? { since: view.since } : during)}
+              >{`Service ${visible(service)}`}</a>
+              {' · '}
+            </>
+          )}
           <a href={changesLink(incident, during)}>What changed</a>
           {!cause && example && (
             <>

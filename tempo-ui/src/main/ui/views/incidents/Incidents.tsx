@@ -3,20 +3,21 @@ import { useEffect, useState } from 'preact/hooks';
 import { incidentsOf, type Incident } from '../../api/incidents';
 import { settled } from '../../api/settled';
 import { count } from '../../parts/format';
-import { IncidentLines, lookOf } from '../../parts/IncidentLines';
+import { CoarseIncidents, IncidentCard } from '../../parts/IncidentCard';
 import { Loading, Warnings } from '../../parts/Parts';
 import { QueryBar } from '../../query/QueryBar';
 import { stagesOf } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
 import { useTicks } from '../../state/clock';
 import { rangeOf } from '../../state/range';
-import { addressOf, useView, type View } from '../../state/url';
+import { useView, type View } from '../../state/url';
 import { IncidentPage } from './IncidentPage';
 
 /** The incidents of a time range, or the one that the address names. */
 export function Incidents() {
   const view = useView();
-  return view.incident ? <IncidentPage key={view.incident} view={view} /> : <AllIncidents view={view} />;
+  const incident = view.incident ?? view.opened;
+  return incident ? <IncidentPage key={incident} view={{ ...view, incident }} /> : <AllIncidents view={view} />;
 }
 
 function AllIncidents({ view }: { view: View }) {
@@ -30,11 +31,7 @@ function AllIncidents({ view }: { view: View }) {
   }, []);
   const all = value?.incidents ?? [];
   const minor = all.filter(({ severity }) => severity === 'minor');
-  const card = (incident: Incident) => (
-    <a key={incident.id} class={lookOf(incident)} href={addressOf({ ...view, incident: incident.id })}>
-      <IncidentLines incident={incident} />
-    </a>
-  );
+  const card = (incident: Incident) => <IncidentCard key={incident.id} incident={incident} view={view} />;
   return (
     <>
       <QueryBar view={view} action="Show" failure={failure} onAgain={() => setAgain((n) => n + 1)} />
@@ -49,6 +46,7 @@ function AllIncidents({ view }: { view: View }) {
               {minor.map(card)}
             </details>
           )}
+          <CoarseIncidents found={value} />
         </div>
       )}
       {value && all.length === 0 && !running && (

@@ -6,6 +6,7 @@ import { count } from '../../parts/format';
 import { QueryBar } from '../../query/QueryBar';
 import { pause } from '../../state/clock';
 import { useView } from '../../state/url';
+import { Clear } from '../search/Clear';
 import { LiveSwitch } from '../search/LiveSwitch';
 import { Results, hasFailed, newestFirst } from '../search/Results';
 import { withKnown } from '../search/useSearch';
@@ -85,7 +86,7 @@ export function Live() {
   return (
     <>
       <QueryBar view={view} action="Watch" failure={failure} onAgain={() => setAgain((n) => n + 1)} timeless>
-        <LiveSwitch view={view} />
+        <LiveSwitch view={view} isLive />
       </QueryBar>
       <div class="summary">
         <span class={paused || failure !== undefined ? 'pulse off' : 'pulse'} aria-hidden="true" />
@@ -106,12 +107,13 @@ export function Live() {
             );
           })}
         </svg>
+        <Clear />
         <button type="button" class={paused ? 'main' : ''} onClick={() => (paused ? goOn() : setPaused(true))}>
           {paused ? 'Resume' : 'Pause'}
         </button>
       </div>
       {shown.length > 0 ? (
-        <Results traces={shown} view={{ q: view.q }} />
+        <Results traces={shown} view={{ q: view.q, from: 'live' }} />
       ) : (
         failure === undefined && <p class="loading">Waiting for traces that match.</p>
       )}

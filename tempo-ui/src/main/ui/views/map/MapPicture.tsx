@@ -1,9 +1,12 @@
 import { useMemo, useState } from 'preact/hooks';
 
+import type { Incident } from '../../api/incidents';
 import type { Edge, MapNode } from '../../api/map';
 import { visible } from '../../api/values';
 import { hue } from '../../parts/colour';
 import { about, amount, count } from '../../parts/format';
+import { titleOf } from '../../parts/IncidentCard';
+import { incidentLink } from '../../parts/incidents';
 import { Viewport } from '../../parts/Viewport';
 import { linkTo, type View } from '../../state/url';
 import { curve, isWrong, NODE, placeLabels, type Drawing } from './drawing';
@@ -16,6 +19,7 @@ const OFTEN = 0.03;
 const SEVERAL = 5;
 /** Pixels for a character of a label. */
 const CHARACTER = 8;
+const SEVERITIES = ['critical', 'warning', 'minor'];
 const NAME_WIDTH = NODE.width - 30;
 const DATABASE = 'M10 15c0 -3 10 -3 10 0v8c0 3 -10 3 -10 0zc0 3 10 3 10 0';
 const GLOBE = 'M15 13.5a5.5 5.5 0 1 0 .01 0M9.5 19h11M15 13.5c-4 3 -4 8 0 11c4 -3 4 -8 0 -11';
@@ -23,11 +27,13 @@ const GLOBE = 'M15 13.5a5.5 5.5 0 1 0 .01 0M9.5 19h11M15 13.5c-4 3 -4 8 0 11c4 -
 interface Props {
   nodes: Map<string, MapNode>;
   drawing: Drawing;
+  /** The ongoing ones. */
+  incidents: Incident[];
   view: View;
 }
 
 /** Only failing arrows have a label. The figures of what is under the pointer are above the picture, where they cover nothing. */
-export function MapPicture({ nodes, drawing, view }: Props) {
+export function MapPicture({ nodes, drawing, incidents, view }: Props) {
   const [pointed, setPointed] = useState<Edge | MapNode>();
   // Failing edges are drawn last, on top.
   const edges = [...drawing.lines.keys()].sort((a, b) => Number(a.stopped) - Number(b.stopped) || a.failed - b.failed);
@@ -63,7 +69,7 @@ export function MapPicture({ nodes, drawing, view }: Props) {
       <p class={pointed ? 'map-key pointed' : 'map-key'}>
         {pointed
           ? visible(figuresOf(pointed, nodes))
-          : 'Red marks failed calls, with their error rate. Point at an arrow for its figures; click a box to see only its neighbours.'}
+          : 'Red marks failed calls, with their error rate, and ! an ongoing incident. Point at an arrow for its figures; click a box to see only its neighbours.'}
       </p>
       <Viewport
         label="Map of the calls, which the table below lists"
@@ -138,6 +144,27 @@ export function MapPicture({ nodes, drawing, view }: Props) {
                 </text>
               </g>
             </a>
+          );
+        })}
+        {[...drawing.boxes].map(([id, { x, y }]) => {
+          const { kind, name } = nodes.get(id)!;
+          const own = incidents.filter(({ service }) => kind === 'service' && service === name);
+          const incident = SEVERITIES.flatMap((level) => own.filter(({ severity }) => severity === level))[0];
+          return (
+            incident && (
+              <a
+                key={`!${id}`}
+                class={`alarm ${incident.severity}`}
+                href={incidentLink(incident, view)}
+                {...{ tabindex: -1 }}
+              >
+                <title>{visible(own.map(titleOf).join('\n'))}</title>
+                <circle cx={x + NODE.width - 2} cy={y} r={8} />
+                <text x={x + NODE.width - 2} y={y + 4} text-anchor="middle">
+                  !
+                </text>
+              </a>
+            )
           );
         })}
       </Viewport>

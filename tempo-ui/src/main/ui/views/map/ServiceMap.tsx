@@ -1,21 +1,24 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
-import { mapOf, type Edge, type Graph, type MapNode } from '../../api/map';
+import { incidentsOf, type Incident } from '../../api/incidents';
+import { mapOf, type Graph } from '../../api/map';
 import { useMeasurable } from '../../api/server';
 import { visible } from '../../api/values';
-import { hue } from '../../parts/colour';
-import { about, amount, count, failedText } from '../../parts/format';
+import { count } from '../../parts/format';
 import { Loading, OnlyTheLast, Problem, Warnings } from '../../parts/Parts';
 import { QueryBar } from '../../query/QueryBar';
 import { selecting } from '../../query/spanFilters';
+import { stagesOf } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
 import { change, linkTo, useView, type View } from '../../state/url';
+import { Figures, Name } from './CallCells';
 import { draw, failingAlone } from './drawing';
-import { exploreLink, tracesLink } from './links';
+import { nodeLink } from './links';
 import { MapPicture } from './MapPicture';
 
 /** The table begins with so many rows, and all that have failures. */
 const ROWS_AT_FIRST = 300;
+const MOST_NAMED = 3;
 
 /** The calls between services with their number, failures and duration, as a picture and as a table. */
 export function ServiceMap() {
@@ -26,6 +29,12 @@ export function ServiceMap() {
     async (signal) => range && mapOf(selecting(view.q ?? ''), range, signal),
     [view.q, range, view.tenant],
   );
+  const found = useAnswer(
+    async (signal) => range && incidentsOf(stagesOf(view.q ?? '').spans, range, signal, { quick: true }),
+    [view.q, range, view.tenant],
+    { inBackground: true },
+  );
+  const ongoing = found.value?.incidents.filter(({ ongoing }) => ongoing) ?? [];
   useEffect(() => {
     document.title = 'Map – tempo';
   }, []);
@@ -35,10 +44,11 @@ export function ServiceMap() {
       <OnlyTheLast length={only} />
       {failure !== undefined && <Problem failure={failure} />}
       {!value && failure === undefined && <Loading text="Counting the calls …" />}
+      {value && found.failure !== undefined && <Problem failure={found.failure} part="Not checked for incidents" />}
       <Warnings texts={value?.warnings} />
       {value && value.nodes.length > 0 && (
         <div class={running ? 'older' : ''}>
-          <Connections key={view.focus} graph={value} view={view} />
+          <Connections key={view.focus} graph={value} incidents={ongoing} view={view} />
         </div>
       )}
       {value?.nodes.length === 0 && !running && failure === undefined && (
@@ -52,7 +62,7 @@ export function ServiceMap() {
 }
 
 /** The whole graph, or the neighbours of the node in the view's `focus`. */
-function Connections({ graph, view }: { graph: Graph; view: View }) {
+function Connections({ graph, incidents, view }: { graph: Graph; incidents: Incident[]; view: View }) {
   const [all, setAll] = useState(false);
   const nodes = new Map(graph.nodes.map((node) => [node.id, node]));
   const focus = nodes.get(view.focus ?? '');
@@ -61,7 +71,7 @@ function Connections({ graph, view }: { graph: Graph; view: View }) {
   const wanted = graph.nodes.filter((node) => !focus || node === focus || ends.has(node.id));
   const drawing = useMemo(() => draw(wanted, edges, all), [graph, focus, all]);
   const failing = edges.filter(({ failed }) => failed > 0);
-  const alone = failingAlone(wanted, graph.edges).length;
+  const alone = failingAlone(wanted, graph.edges).map(({ name }) => visible(name) || 'unnamed');
   const undrawn = failing.filter((edge) => !drawing.lines.has(edge)).length;
   const isPart = drawing.lines.size < edges.length || drawing.boxes.size < wanted.length;
   const rows = all ? edges : edges.slice(0, Math.max(ROWS_AT_FIRST, failing.length));
@@ -75,14 +85,26 @@ function Connections({ graph, view }: { graph: Graph; view: View }) {
           )}
           {isPart &&
             ` · ${drawing.lines.size} are drawn, ${undrawn > 0 ? `and ${undrawn} with failures are only in the table` : 'the failing paths and the busiest'}`}
-          {alone > 0 && <span class="wrongs">{` · ${count(alone, 'service')} failing without a failed call`}</span>}
+          {alone.length > 0 && (
+            <span class="wrongs" title="Their requests fail, but no call on the map does">
+              {` · errors within ${alone.length > MOST_NAMED ? count(alone.length, 'service') : alone.join(', ')}`}
+            </span>
+          )}
+          {incidents.length > 0 && (
+            <>
+              {' · '}
+              <a class="wrongs" href={linkTo({ ...view, p: 'incidents', focus: undefined })}>
+                {count(incidents.length, 'ongoing incident')}
+              </a>
+            </>
+          )}
         </p>
         {isPart && (
           <button type="button" class="quiet" onClick={() => setAll(true)}>
             Show all
           </button>
         )}
-        {focus && <a class="quiet" href={exploreLink(focus, edges, view)}>{`Explore ${visible(focus.name)}`}</a>}
+        {focus && <a class="button" href={nodeLink(focus, edges, view)}>{`Open ${visible(focus.name)}`}</a>}
         {focus && (
           <a class="quiet" href={linkTo({ ...view, focus: undefined })}>
             Whole map
@@ -101,7 +123,7 @@ function Connections({ graph, view }: { graph: Graph; view: View }) {
             ))}
         </select>
       </div>
-      <MapPicture nodes={nodes} drawing={drawing} view={view} />
+      <MapPicture nodes={nodes} drawing={drawing} incidents={incidents} view={view} />
       <table class="calls">
         <caption>
           Calls{' '}
@@ -124,64 +146,6 @@ function Connections({ graph, view }: { graph: Graph; view: View }) {
           ))}
         </tbody>
       </table>
-    </>
-  );
-}
-
-function Name({ node, edges, view }: { node: MapNode; edges: Edge[]; view: View }) {
-  return (
-    <td>
-      <a
-        class={node.kind === 'service' ? 'service' : ''}
-        style={node.kind === 'service' ? hue(node.name) : undefined}
-        href={exploreLink(node, edges, view)}
-      >
-        {visible(node.name) || 'unnamed'}
-      </a>
-    </td>
-  );
-}
-
-function Figures({ edge, view }: { edge: Edge; view: View }) {
-  const { calls, failed, refused, unanswered, stopped, p95Ms, linked, estimated } = edge;
-  return (
-    <>
-      <td>
-        <a href={tracesLink(edge, view)} title="Show traces with these calls">
-          {linked ? 'linked' : about(estimated, calls.toLocaleString('en'))}
-        </a>
-      </td>
-      <td>
-        {failed > 0 ? (
-          <a class="wrongs" href={tracesLink(edge, view, 'failed')} title="Show traces with these failures">
-            {about(estimated, failedText(failed, calls))}
-          </a>
-        ) : (
-          !linked && '0'
-        )}
-        {stopped && (
-          <span
-            class="wrongs"
-            title="There have been no calls since the caller began to fail: it may be unable to connect"
-          >
-            {' · stopped'}
-          </span>
-        )}
-        {unanswered > 0 && (
-          <span
-            class="hint"
-            title="The service has no span for these calls: it may be down"
-          >{` · ${unanswered.toLocaleString('en')} unanswered`}</span>
-        )}
-        {refused > 0 && (
-          <a
-            class="hint"
-            href={tracesLink(edge, view, 'refused')}
-            title="Responded with HTTP 4xx, or an equivalent gRPC code"
-          >{` · ${refused.toLocaleString('en')} refused`}</a>
-        )}
-      </td>
-      <td>{!linked && amount(p95Ms / 1000, 'seconds')}</td>
     </>
   );
 }

@@ -1,4 +1,5 @@
 import type { Edge, MapNode } from '../../api/map';
+import { serviceLink } from '../../parts/services';
 import { inTracesOf } from '../../query/spanFilters';
 import { linkTo, type View } from '../../state/url';
 
@@ -12,14 +13,11 @@ export function tracesLink({ condition }: Edge, { q = '', since, start, end }: V
   });
 }
 
-/** Explores a service, or the calls to a database or another server. */
-export function exploreLink({ id, kind, condition }: MapNode, edges: Edge[], { since, start, end }: View): string {
-  const spans =
-    kind === 'service'
-      ? condition
-      : edges
-          .filter(({ to }) => to === id)
-          .map(({ condition }) => `(${condition})`)
-          .join(' || ');
-  return linkTo({ p: 'explore', q: `{ ${spans} }`, since, start, end });
+/** The page of a service, or the overview of the calls to a database or another server. */
+export function nodeLink({ id, kind, name }: MapNode, edges: Edge[], view: View): string {
+  if (kind === 'service') {
+    return serviceLink(name, view);
+  }
+  const calls = edges.filter(({ to }) => to === id).map(({ condition }) => `(${condition})`);
+  return linkTo({ p: 'explore', q: `{ ${calls.join(' || ')} }`, since: view.since, start: view.start, end: view.end });
 }

@@ -2,9 +2,8 @@ import { useState } from 'preact/hooks';
 
 import { zoneName } from '../../parts/format';
 import { prefer, useSettings } from '../../state/settings';
-import { linkTo } from '../../state/url';
 
-/** Names the zone of all times on the page. It opens the choice of another, and the way to the status. */
+/** Names the zone of all times on the page. It opens the choice of another. */
 export function HeaderMenu() {
   const { zone, nanos } = useSettings();
   const [open, setOpen] = useState(false);
@@ -18,7 +17,7 @@ export function HeaderMenu() {
       }
       onFocusOut={(event) => event.currentTarget.contains(event.relatedTarget as Node | null) || setOpen(false)}
     >
-      <summary class="quiet" title="Time zone and status">
+      <summary class="quiet" title="Time zone">
         {zoneName()}
       </summary>
       {open && (
@@ -38,9 +37,6 @@ export function HeaderMenu() {
             />{' '}
             nanoseconds in traces
           </label>
-          <a href={linkTo({ p: 'status' })} onClick={() => setOpen(false)}>
-            Status of the server
-          </a>
         </div>
       )}
     </details>

@@ -8,7 +8,7 @@ const KEYS = [
   ['n p', 'next or previous match'],
   ['e', 'the root cause, then the next error'],
   ['+ − 0', 'in the map: zoom in, zoom out, fit'],
-  ['Esc', 'close the details'],
+  ['Esc', 'close the details, or go from the query to the results'],
 ];
 
 /** The content of the help dialog. */
@@ -17,9 +17,9 @@ export function Help() {
   return (
     <>
       <p>
-        Type words to find spans by their names, values and messages, <code>key=value</code> for one field, or TraceQL,
-        such as <code>{'{ status = error && duration > 1s }'}</code>. Every view is a link: copy the address to share
-        it.
+        Type words to find spans by their names, values and messages, <code>key=value</code> for one field,{' '}
+        <code>-word</code> to leave traces out, or TraceQL, such as <code>{'{ status = error && duration > 1s }'}</code>
+        . Every view is a link: copy the address to share it.
       </p>
       <table>
         <tbody>

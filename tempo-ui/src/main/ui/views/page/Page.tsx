@@ -1,10 +1,11 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 
+import { focusContent } from '../../parts/focus';
 import { later } from '../../parts/later';
 import { Loading } from '../../parts/Parts';
 import { chosenIn } from '../../state/chosen';
 import { currentSettings, prefer, useSettings, type Settings } from '../../state/settings';
-import { addressOf, useView } from '../../state/url';
+import { addressOf, useView, type View } from '../../state/url';
 import { Search } from '../search/Search';
 import { Account } from './Account';
 import { HeaderMenu } from './HeaderMenu';
@@ -20,6 +21,7 @@ const VIEWS: Record<string, ReturnType<typeof later>> = {
   errors: later(() => import('../errors/Errors').then((view) => view.Errors)),
   changes: later(() => import('../changes/WhatChanged').then((view) => view.WhatChanged)),
   explore: later(() => import('../explore/Explore').then((view) => view.Explore)),
+  service: later(() => import('../service/ServicePage').then((view) => view.ServicePage)),
   map: later(() => import('../map/ServiceMap').then((view) => view.ServiceMap)),
   live: later(() => import('../live/Live').then((view) => view.Live)),
   compare: later(() => import('../compare/Compare').then((view) => view.Compare)),
@@ -62,11 +64,8 @@ export function Page() {
     return () => removeEventListener('keydown', pressed);
   }, []);
   const [nextTheme, theme] = THEMES[settings.theme];
-  // Saved links may name the comparison as a tab of Explore.
-  const wanted =
-    view.p === 'explore' && view.tab === 'explain' ? 'changes' : (view.p ?? (view.incident && 'incidents'));
-  const page = wanted && (wanted === 'trace' || VIEWS[wanted]) ? wanted : 'search';
-  const tab = page === 'live' ? 'search' : page;
+  const page = pageOf(view, settings);
+  const tab = page === 'live' ? 'search' : page === 'service' ? 'explore' : page;
   const Shown = VIEWS[page] ?? Search;
   const isTraceQl = useTraceQl(view);
   return (
@@ -86,7 +85,7 @@ export function Page() {
           {LINKS.map(([name, text]) => (
             <a
               key={name}
-              href={addressOf({ ...chosenIn(view), p: name === 'search' ? undefined : name })}
+              href={addressOf({ ...chosenIn(view), p: name !== 'search' ? name : settings.live ? 'live' : undefined })}
               aria-current={tab === name ? 'page' : undefined}
             >
               {text}
@@ -95,6 +94,13 @@ export function Page() {
         </nav>
 
         <Account />
+        <a
+          class="quiet to-status"
+          href={addressOf({ ...chosenIn(view), p: 'status' })}
+          aria-current={page === 'status' ? 'page' : undefined}
+        >
+          Status
+        </a>
         <HeaderMenu />
         <button
           type="button"
@@ -109,7 +115,7 @@ export function Page() {
           ?
         </button>
       </header>
-      <main class={page === 'incidents' ? 'incidents-view' : page} tabIndex={-1}>
+      <main class={page === 'incidents' || page === 'service' ? `${page}-view` : page} tabIndex={-1}>
         {/* A hidden heading for the views that have no visible one. */}
         {LINKS.map(([name, text]) => name === tab && <h1 class="unseen">{text}</h1>)}
         {page === 'trace' ? <TraceView key={view.id} /> : isTraceQl && <Shown />}
@@ -125,18 +131,22 @@ export function Page() {
   );
 }
 
-/** Moves the focus to the first result or to the spans; false if the view has neither. */
-function focusContent(): boolean {
-  const first = document.querySelector<HTMLElement>('.found a, .error-groups button, .findings a, .waterfall');
-  first?.focus();
-  return first !== null;
+function pageOf(view: View, { live }: Settings): string {
+  const { p, tab, incident, opened, group } = view;
+  if (Object.keys(view).every((name) => name === 'tenant')) {
+    return live ? 'live' : 'search';
+  }
+  // Saved links may name the comparison as a tab of `explore`, or an incident or error that was open on Search.
+  const wanted =
+    p === 'explore' && tab === 'explain' ? 'changes' : (p ?? (incident || opened ? 'incidents' : group && 'errors'));
+  return wanted && (wanted === 'trace' || VIEWS[wanted]) ? wanted : 'search';
 }
 
 const LINKS = [
   ['search', 'Search'],
+  ['explore', 'Services'],
   ['incidents', 'Incidents'],
   ['errors', 'Errors'],
   ['changes', 'Changes'],
-  ['explore', 'Explore'],
   ['map', 'Map'],
 ] as const;

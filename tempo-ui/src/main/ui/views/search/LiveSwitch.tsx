@@ -1,3 +1,4 @@
+import { prefer } from '../../state/settings';
 import { show, type View } from '../../state/url';
 
 /** The switch is drawn anew with the other list, and takes the focus along. */
@@ -11,10 +12,10 @@ function keepFocus(element: HTMLElement | null): void {
 }
 
 /** Switches between the traces of a time range and those that arrive. */
-export function LiveSwitch({ view }: { view: View }) {
-  const isLive = view.p === 'live';
+export function LiveSwitch({ view, isLive = false }: { view: View; isLive?: boolean }) {
   const turn = () => {
     wasUsed = true;
+    prefer({ live: !isLive });
     show({ ...view, p: isLive ? undefined : 'live' });
   };
   return (

@@ -1,27 +1,37 @@
 import { useEffect, useState } from 'preact/hooks';
 
+import { askJson } from '../../api/client';
 import { SCAN_LIMIT, withHint } from '../../api/metrics';
-import { tracesOf } from '../../api/search';
+import { END_OF_TIME, tracesOf, type FoundTrace, type SearchAnswer } from '../../api/search';
 import { serverSettings } from '../../api/server';
 import { suggest, type Suggestions } from '../../api/text';
 import { visible } from '../../api/values';
 import { time } from '../../parts/format';
-import { Copy } from '../../parts/Parts';
+import { Copy, Problem } from '../../parts/Parts';
 import { stagesOf, written } from '../../query/stages';
 import { pause } from '../../state/clock';
 import type { Range } from '../../state/range';
+import { useClockSkew } from '../../state/serverClock';
 import { currentView, linkChoosing, type View } from '../../state/url';
-import { startMillis } from './Results';
+import { newestFirst, Results, startMillis } from './Results';
+import { withKnown } from './useSearch';
 
-const REACHES_BACK = 7 * 86400;
 const OTLP_HTTP_PORT = 4318;
 const DAY = 86400;
 const LOOK_AGAIN_MILLIS = 2000;
+const ELSEWHERE = 10;
+/** If the server limits the range of a search, so many ranges are searched for the newest traces. */
+const MOST_RANGES = 60;
+/** A search that has missed a trace of its range is repeated only once in this time. */
+const REPEAT_MILLIS = 15_000;
 
-/** Times are those of the newest trace, in unix milliseconds. */
+let repeatedAt = -Infinity;
+
+/** `last` is the time of the newest match, in unix milliseconds. */
 type Reason =
   | { kind: 'no spans'; port: number }
-  | { kind: 'none then'; newest: number }
+  | { kind: 'none then'; traces: FoundTrace[] }
+  | { kind: 'failed'; failure: unknown }
   | { kind: 'none match'; advice?: Suggestions; last?: number };
 
 async function newestOf(query: string, range: Range, signal: AbortSignal): Promise<number | undefined> {
@@ -29,10 +39,29 @@ async function newestOf(query: string, range: Range, signal: AbortSignal): Promi
   return newest && startMillis(newest);
 }
 
+/** The newest stored traces. They may be from any time, since any of the clocks may be wrong. */
+async function newestAnywhere(signal: AbortSignal): Promise<FoundTrace[]> {
+  const longest = (await serverSettings()).limits.searchSeconds || END_OF_TIME;
+  let end = Math.min(END_OF_TIME, Math.ceil(Date.now() / 1000 + longest / 2));
+  let found: FoundTrace[] = [];
+  for (let i = 0; i < MOST_RANGES && end > 1 && found.length === 0; i++, end -= longest) {
+    const range = { start: Math.max(1, end - longest), end };
+    found = await tracesOf({ query: withKnown(''), range, limit: ELSEWHERE }, signal);
+  }
+  return found;
+}
+
+/** The traces that have just arrived, whatever their times. */
+async function arrived(signal: AbortSignal): Promise<FoundTrace[]> {
+  const parameters = { q: withKnown(''), limit: ELSEWHERE, cursor: 0 };
+  return (await askJson<SearchAnswer>('api/search', parameters, signal)).traces ?? [];
+}
+
 /** Says why nothing was found, and what to do. While there are no spans at all, it waits for the first. */
 export function NoResults({ view, range, onSpans }: { view: View; range: Range; onSpans(): void }) {
   const [reason, setReason] = useState<Reason>();
   const query = view.q ?? '';
+  const skew = useClockSkew();
   useEffect(() => {
     const control = new AbortController();
     const { signal } = control;
@@ -49,18 +78,29 @@ export function NoResults({ view, range, onSpans }: { view: View; range: Range; 
         setReason((known) => (known?.kind === 'none match' ? { ...known, last } : known));
         return;
       }
-      const newest = await newestOf('{}', { start: now - REACHES_BACK + 60, end: now }, signal);
-      if (newest === undefined) {
+      let traces = await newestAnywhere(signal);
+      while (traces.length === 0 && !signal.aborted) {
         setReason({ kind: 'no spans', port: (await serverSettings()).otlpHttpPort ?? OTLP_HTTP_PORT });
         await pause(LOOK_AGAIN_MILLIS);
-        await look();
-      } else if (newest / 1000 >= range.start && !view.end) {
+        // The server may be restarting.
+        traces = await arrived(signal).catch(() => []);
+      }
+      if (signal.aborted) {
+        return;
+      }
+      const isInRange = (trace: FoundTrace) => startMillis(trace) >= 1000 * range.start && !isAhead(trace);
+      if (!view.end && traces.some(isInRange) && performance.now() - repeatedAt > REPEAT_MILLIS) {
+        repeatedAt = performance.now();
         onSpans();
       } else {
-        setReason({ kind: 'none then', newest });
+        setReason({ kind: 'none then', traces: newestFirst(traces) });
       }
     };
-    look().catch(() => {});
+    // Advice is optional.
+    look().catch(
+      (failure: unknown) =>
+        signal.aborted || setReason((known) => (known?.kind === 'none match' ? known : { kind: 'failed', failure })),
+    );
     return () => {
       control.abort();
     };
@@ -71,15 +111,25 @@ export function NoResults({ view, range, onSpans }: { view: View; range: Range; 
   if (reason.kind === 'no spans') {
     return <FirstSpan port={reason.port} />;
   }
+  if (reason.kind === 'failed') {
+    return <Problem failure={reason.failure} part="No traces in this time, and other times were not searched" />;
+  }
   if (reason.kind === 'none then') {
+    const newest = reason.traces[0]!;
     return (
-      <div class="nothing">
-        <h1>No traces in this time</h1>
-        <p>{`The newest trace is from ${time(reason.newest)}.`}</p>
-        <a class="button" href={hourAround(reason.newest)}>
-          Show the hour around it
-        </a>
-      </div>
+      <>
+        <div class="nothing">
+          <h1>No traces in this time</h1>
+          <p>
+            {`The newest trace is from ${time(startMillis(newest))}.`}
+            {isAhead(newest) && " That is in the future: the application's clock differs from this browser's."}
+          </p>
+          <a class="button" href={hourAround(startMillis(newest), skew)}>
+            Show the hour around it
+          </a>
+        </div>
+        <Results traces={reason.traces} view={{}} />
+      </>
     );
   }
   const { advice, last } = reason;
@@ -133,8 +183,14 @@ function Advice({ notes, suggestions, view }: Suggestions & { view: View }) {
   );
 }
 
-function hourAround(millis: number): string {
-  const [start, end] = [Math.floor(millis / 1000) - 1800, Math.ceil(millis / 1000) + 1800];
+function isAhead(trace: FoundTrace): boolean {
+  return startMillis(trace) > Date.now() + 1000;
+}
+
+/** A block never ends much later than the server's clock says, so the range reaches back to a clock that is behind. */
+function hourAround(millis: number, skew = 0): string {
+  const earliest = Math.min(millis, skew < 0 ? millis + skew : Infinity, Date.now());
+  const [start, end] = [Math.max(1, Math.floor(earliest / 1000) - 1800), Math.ceil(millis / 1000) + 1800];
   return linkChoosing({ since: undefined, start: String(start), end: String(end) });
 }
 

@@ -19,7 +19,6 @@ import { Heatmap } from './Heatmap';
 import { Scatter } from './Scatter';
 
 const IncidentList = later(() => import('./IncidentList').then((view) => view.IncidentList));
-const OpenIncident = later(() => import('./IncidentList').then((view) => view.OpenIncident));
 
 export interface Counts {
   density: Answer<Density | undefined>;
@@ -133,7 +132,6 @@ export function Overview({
           <IncidentList answer={found} view={view} />
         </aside>
       )}
-      {(view.opened || view.group) && <OpenIncident incidents={incidents} view={view} />}
     </div>
   );
 }

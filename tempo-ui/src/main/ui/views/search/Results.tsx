@@ -6,7 +6,7 @@ import { textAt, textOf, visible } from '../../api/values';
 import { Failure, outcomeLabel } from '../../parts/Failure';
 import { count, duration, isToday, shortened, time } from '../../parts/format';
 import { Service } from '../../parts/Parts';
-import { filterOf, isFailure, wantsTraces } from '../../query/conditions';
+import { conditionsOf, filterOf, FULL_SERVICE, isFailure, splitExclusion, wantsTraces } from '../../query/conditions';
 import { marksFor } from '../../query/marks';
 import { stagesOf } from '../../query/stages';
 import { linkTo, type View } from '../../state/url';
@@ -48,9 +48,27 @@ function onlyFailed(query: string): boolean {
   return stagesOf(query).columns.length === 0 && (filterOf(query)?.every(isFailure) ?? false);
 }
 
+/** Whether a query only names where spans ran, such as their service. Any of these spans is then no better than another. */
+function onlyPlaces(query: string): boolean {
+  const { spans, columns } = stagesOf(query);
+  return (
+    columns.length === 0 &&
+    (conditionsOf(splitExclusion(spans).rest)?.every(
+      ({ field, operator }) => operator === '=' && (field.startsWith('resource.') || field === FULL_SERVICE),
+    ) ??
+      false)
+  );
+}
+
 /** A link to a trace that highlights the search's matches in it. */
 export function traceLink(trace: FoundTrace, view: View, span?: string): string {
-  return linkTo({ ...view, p: 'trace', id: trace.traceID, find: marksFor(view.q ?? ''), span });
+  return linkTo({
+    ...view,
+    p: 'trace',
+    id: trace.traceID,
+    find: onlyPlaces(view.q ?? '') ? undefined : marksFor(view.q ?? ''),
+    span,
+  });
 }
 
 interface Props {
@@ -114,7 +132,9 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
                 <Failure origin={trace.cause} label={outcomeLabel(trace)} />
               </a>
             )}
-            {!wantsTraces(query) && !(trace.cause && onlyFailed(query)) && <Matches trace={trace} view={view} />}
+            {!wantsTraces(query) && !onlyPlaces(query) && !(trace.cause && onlyFailed(query)) && (
+              <Matches trace={trace} view={view} />
+            )}
           </li>
         ))}
       </ol>
@@ -162,13 +182,14 @@ function Row({ trace, service, longest, view }: { trace: FoundTrace; service: st
   );
   const spans = stats.reduce((sum, [, { spanCount = 0 }]) => sum + spanCount, 0);
   const errors = stats.reduce((sum, [, { errorCount = 0 }]) => sum + errorCount, 0);
-  const { service: first, name } = requestOf(trace);
+  const { service: first, name, path } = requestOf(trace);
   const others = stats.map(([name]) => name).filter((name) => name !== first);
   return (
     <a href={traceLink(trace, view)}>
       <time>{time(startMillis(trace), true)}</time>
       <span class="what">
         <Service name={service || 'unnamed'} /> <b>{visible(name)}</b>
+        {path && <span class="path">{visible(path)}</span>}
         {hasFailed(trace) ? (
           <span class="badge">{trace.rootStatusCode ? `failed · ${trace.rootStatusCode}` : 'failed'}</span>
         ) : (

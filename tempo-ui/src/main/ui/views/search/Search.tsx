@@ -18,6 +18,7 @@ import { Summary } from './Summary';
 import { useSearch } from './useSearch';
 
 const NoResults = later(() => import('./NoResults').then((view) => view.NoResults));
+const Clear = later(() => import('./Clear').then((view) => view.Clear));
 const QueryChart = later(() => import('./QueryChart').then((view) => view.QueryChart));
 
 const LIMIT = 50;
@@ -36,21 +37,16 @@ export function Search() {
   // The chart does not wait for the list, unless a query may find so few traces that there is nothing to count.
   const isAhead = running && (!query || state.crowded === asked);
   const [charted, chartedRange] = isAhead ? [view, asked] : [answered, range];
-  // The charts and totals follow the clock. The list stays as it is, and offers the new traces.
+  // The charts and totals follow the clock. A quiet list updates itself; any other offers the new traces.
   const ticks = useTicks();
   const ticksOfSearch = useMemo(() => ticks, [chartedRange]);
   const present = useMemo(() => (ticks === ticksOfSearch ? chartedRange : rangeOf(view)), [chartedRange, ticks]);
-  const fresh = useNewTraces(state, view);
   const again = () => setRuns((n) => n + 1);
+  const fresh = useNewTraces(state, view, limit, again);
   const showFresh = () => {
     document.querySelector('main')!.scrollTop = 0;
     again();
   };
-  useEffect(() => {
-    if (fresh > 0 && !answer.traces?.length) {
-      again();
-    }
-  }, [fresh]);
   useLayoutEffect(() => {
     if (restored) {
       document.querySelector('main')!.scrollTop = restored.scrollTop;
@@ -82,6 +78,8 @@ export function Search() {
     traces.length === 0 &&
     ((!counts.density.running && (counts.density.value?.total ?? 0) > limit) ||
       (!counts.found.running && Boolean(counts.found.value?.incidents.length)));
+  // The older trace is the baseline, in whatever order they were ticked.
+  const [newer, older] = newestFirst(traces.filter(({ traceID }) => chosen.includes(traceID)));
   const { completedJobs = 0, totalJobs = 0 } = answer.metrics ?? {};
 
   const status = cancelled ? (
@@ -121,18 +119,16 @@ export function Search() {
                 Show traces still arriving
               </a>
             )}
-            {chosen.length > 0 && (
-              <a
-                class="button"
-                href={linkTo({ ...view, p: 'compare', a: chosen.length > 1 ? chosen[0] : undefined, b: chosen.at(-1) })}
-              >
-                {chosen.length > 1 ? 'Compare both' : 'Compare with a typical one'}
+            {newer && (
+              <a class="button" href={linkTo({ ...view, p: 'compare', a: older?.traceID, b: newer.traceID })}>
+                {older ? 'Compare both' : 'Compare with a typical one'}
               </a>
             )}
             <AddColumn view={view} />
             <Copy text={() => fixedAddress(view, range)} label="Copy a link to these results, with fixed times">
               Copy link
             </Copy>
+            <Clear />
             <label>
               <span class="unseen">Order</span>
               <select value={view.order ?? ''} onChange={(event) => change({ order: event.currentTarget.value })}>

@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks';
 
-import { visible } from '../../api/values';
+import { textAt, visible } from '../../api/values';
 import { LongText } from '../../parts/LongText';
 import { conversationOf, usageOf } from '../../trace/genAi';
 import type { Details } from '../../trace/otlp';
@@ -27,6 +27,14 @@ export function Conversation({ details }: { details: Details }) {
           ))}
         </dl>
       )}
+      {model &&
+        messages.length === 0 &&
+        !/embed/i.test(textAt(details.attributes, 'gen_ai.operation.name') ?? model) && (
+          <p class="hint">
+            This span has no conversation. Some instrumentations, such as OpenTelemetry's for OpenAI, send it as log
+            records, which this server does not store. It is shown if it is recorded on the span.
+          </p>
+        )}
       {messages.length > 0 && (
         <section>
           <h3>Conversation</h3>

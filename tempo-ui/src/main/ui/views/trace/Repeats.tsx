@@ -1,9 +1,9 @@
 import { visible } from '../../api/values';
-import { amount, duration } from '../../parts/format';
+import { amount, duration, shortened } from '../../parts/format';
 import { Service } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
 import { linkTo, useView } from '../../state/url';
-import { nameOf, serviceOf } from '../../trace/model';
+import { operationOf, serviceOf } from '../../trace/model';
 import type { OpenTrace } from '../../trace/openTrace';
 
 /** The calls that a trace repeats many times; each leads to its spans. */
@@ -18,9 +18,9 @@ export function Repeats({ open }: { open: OpenTrace }) {
     <ul class="repeats" aria-label="Repeated calls">
       {repeats.map(({ place, calls, time }) => (
         <li>
-          <a href={linkTo({ ...view, tab: undefined, find: nameOf(trace, place) })} title="Find these spans">
+          <a href={linkTo({ ...view, tab: undefined, find: operationOf(trace, place) })} title="Find these spans">
             <b>{`${calls.toLocaleString('en')} ×`}</b> <Service name={serviceOf(trace, place)} />{' '}
-            <b>{visible(nameOf(trace, place))}</b>
+            <b>{visible(shortened(operationOf(trace, place), 160))}</b>
             {`, ${duration(time)}, ${amount(time / trace.duration, 'share')} of the trace`}
           </a>
         </li>

@@ -29,12 +29,13 @@ export function TraceHeading({ open, request, errors, handled, added, genAi, onE
   const view = useView();
   const { trace } = open;
   const first = firstReceived(trace);
-  const { service, name } = requestOf({
+  const { service, name, path } = requestOf({
     rootServiceName: serviceOf(trace, first),
     rootTraceName: nameOf(trace, first),
     request,
   });
   const results = {
+    p: view.from === 'live' ? 'live' : undefined,
     q: view.q,
     since: view.since,
     start: view.start,
@@ -49,7 +50,7 @@ export function TraceHeading({ open, request, errors, handled, added, genAi, onE
         ← Results
       </a>
       <h1>
-        <Service name={service} /> {visible(name)}
+        <Service name={service} /> {visible(name)} {path && <small class="hint">{visible(path)}</small>}
       </h1>
       <p class="facts">
         <b>{spanDuration(trace.duration)}</b>
@@ -67,9 +68,7 @@ export function TraceHeading({ open, request, errors, handled, added, genAi, onE
           </button>
         )}
         {genAi && genAi.calls + genAi.tools > 0 && (
-          <span title={visible(genAi.models.join(', '))}>
-            {`${count(genAi.calls, 'model call')}${genAi.tools > 0 ? `, ${count(genAi.tools, 'tool call')}` : ''}: ${genAi.input.toLocaleString('en')} tokens in, ${genAi.output.toLocaleString('en')} out`}
-          </span>
+          <span title={visible(genAi.models.join(', '))}>{modelCallsText(genAi)}</span>
         )}
         <span class="added" role="status">
           {added > 0 && count(added, 'new span')}
@@ -110,6 +109,15 @@ export function TraceHeading({ open, request, errors, handled, added, genAi, onE
       </div>
     </section>
   );
+}
+
+function modelCallsText({ calls, tools, input, output }: ModelCalls): string {
+  const tokens = [
+    input !== undefined && `${input.toLocaleString('en')} tokens in`,
+    output !== undefined && `${output.toLocaleString('en')} ${input === undefined ? 'tokens ' : ''}out`,
+  ].filter(Boolean);
+  const made = `${count(calls, 'model call')}${tools > 0 ? `, ${count(tools, 'tool call')}` : ''}`;
+  return tokens.length > 0 ? `${made}: ${tokens.join(', ')}` : made;
 }
 
 function Download({ id }: { id: string }) {

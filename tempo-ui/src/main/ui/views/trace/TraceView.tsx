@@ -20,6 +20,7 @@ import { DetailsOfSpan } from './Details';
 import { Events } from './Events';
 import { FindInTrace, useFound } from './FindInTrace';
 import { FlameGraph } from './FlameGraph';
+import { FrameworkSwitch } from './FrameworkSwitch';
 import { FailedConsumers } from './LinkedTraces';
 import { Minimap } from './Minimap';
 import { Repeats } from './Repeats';
@@ -47,8 +48,8 @@ export function TraceView() {
     [id, tenant, opened],
   );
   const sent = useCompleted(first);
-  // The rows do not wait for the outcomes.
-  const { value: marked } = useAnswer(async (signal) => ({ sent, open: await sent?.withOutcomes(signal) }), [sent]);
+  // The rows do not wait for the outcomes and statements.
+  const { value: marked, running } = useAnswer(async (signal) => ({ sent, open: await sent?.refined(signal) }), [sent]);
   const read = marked && marked.sent === sent ? marked.open : sent;
   const { value: open = read } = useAnswer(async () => (clocks === 'aligned' ? read?.aligned() : read), [read, clocks]);
   const palette = useMemo(() => paletteOf(open ? servicesIn(open.trace) : []), [open]);
@@ -78,7 +79,11 @@ export function TraceView() {
     </div>
   ) : (
     <Palette.Provider value={palette}>
-      <Loaded open={open} added={first ? receivedIn(open.trace) - receivedIn(first.trace) : 0} />
+      <Loaded
+        open={open}
+        isRefined={open !== sent || !running}
+        added={first ? receivedIn(open.trace) - receivedIn(first.trace) : 0}
+      />
     </Palette.Provider>
   );
 }
@@ -86,7 +91,7 @@ export function TraceView() {
 const NONE = new Int32Array();
 const TABS = { waterfall: 'Waterfall', flame: 'Flame graph', statistics: 'Statistics', events: 'Events' };
 
-function Loaded({ open, added }: { open: OpenTrace; added: number }) {
+function Loaded({ open, isRefined, added }: { open: OpenTrace; isRefined: boolean; added: number }) {
   const view = useView();
   const { trace } = open;
   const { places, failure } = useFound(open, view.find ?? '');
@@ -103,7 +108,7 @@ function Loaded({ open, added }: { open: OpenTrace; added: number }) {
   }, [trace, folding, only, matches, selected, view.framework]);
   const window = useMemo(() => windowOf(view.zoom, trace.duration), [trace, view.zoom]);
 
-  const { value: diagnosis = {}, failure: undiagnosed } = useAnswer((signal) => open.diagnosis(signal), [open]);
+  const { value: diagnosis = {}, failure: undiagnosed } = useAnswer((signal) => open.diagnosis(signal), [open.analyst]);
   const errors = useMemo(() => errorsIn(trace), [trace]);
   const origin = diagnosis.cause ?? diagnosis.otherErrors?.[0];
   // The rows do not wait for the annotations, and render without them if they cannot be read.
@@ -169,7 +174,7 @@ function Loaded({ open, added }: { open: OpenTrace; added: number }) {
         <p class="note">{`The root cause of the errors is not known: ${visible(undiagnosed.message)}`}</p>
       )}
       <FailedConsumers open={open} />
-      <Repeats open={open} />
+      {isRefined && <Repeats open={open} />}
       {notesOn(open).map((text) => (
         <p class="note">{text}</p>
       ))}
@@ -266,16 +271,7 @@ function Choices({
         />{' '}
         critical path
       </label>
-      {frameworkSpans > 0 && (
-        <label class="check" title="Show the middleware and request handlers that only wrap other work">
-          <input
-            type="checkbox"
-            checked={Boolean(view.framework)}
-            onChange={(event) => change({ framework: event.currentTarget.checked ? 'shown' : undefined }, true)}
-          />{' '}
-          {count(frameworkSpans, 'framework span')}
-        </label>
-      )}
+      <FrameworkSwitch spans={frameworkSpans} />
       {clocks && (
         <label class="check" title="Some spans are outside of the spans that waited for them: correct this clock skew">
           <input

@@ -76,7 +76,7 @@ function Errors({ errors }: { errors: number }) {
 }
 
 /** A span's annotation or failure message. In a large trace, only the number of its events is known. */
-function About({ annotation, events }: { annotation: Annotation | undefined; events: number }) {
+export function About({ annotation, events }: { annotation: Annotation | undefined; events: number }) {
   const text = visible(
     annotation ? annotation.failure || annotation.about : events > 0 ? `◆ ${count(events, 'event')}` : '',
   );

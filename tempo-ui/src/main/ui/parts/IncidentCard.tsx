@@ -1,0 +1,39 @@
+import type { Incident, Incidents } from '../api/incidents';
+import { visible } from '../api/values';
+import type { View } from '../state/url';
+import { duration, shortened, time } from './format';
+import { incidentLink, periodOf, STEP } from './incidents';
+
+/** The server does not know the reader's time zone. */
+export function titleOf({ title, startUnixMs }: Incident): string {
+  return title.replace(/(?<= since )[\d:]+ UTC$/, time(startUnixMs));
+}
+
+export function factsOf(incident: Incident): string[] {
+  const { release, occurrences, firstStartUnixMs } = incident;
+  return [
+    periodOf(incident),
+    occurrences > 1 ? `${occurrences} times since ${time(firstStartUnixMs)}` : '',
+    release ? `release ${release.version}` : '',
+  ].filter(Boolean);
+}
+
+/** An incident in two lines, as a link to its page. */
+export function IncidentCard({ incident, view }: { incident: Incident; view: View }) {
+  const { harm, figure, cause, severity, ongoing } = incident;
+  const title = titleOf(incident);
+  const message = cause && !title.endsWith('”') && shortened(cause.message, 60);
+  return (
+    <a class={`incident ${severity}${ongoing ? '' : ' ended'}`} href={incidentLink(incident, view)}>
+      <b>{visible(title)}</b> <small>{visible([severity, ...factsOf(incident)].join(' · '))}</small>
+      <span>{visible([harm, figure, message].filter(Boolean).join(' · '))}</span>
+    </a>
+  );
+}
+
+/** Says why the incidents of a long range have other figures than those of a short one. */
+export function CoarseIncidents({ found }: { found: Incidents | undefined }) {
+  return found?.incidents.length && found.stepMs > 1000 * STEP ? (
+    <p class="hint">{`Counted in steps of ${duration(1e6 * found.stepMs)}, which dilutes error rates. Ranges of up to 6 h are exact.`}</p>
+  ) : null;
+}

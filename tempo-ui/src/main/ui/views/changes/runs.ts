@@ -1,0 +1,48 @@
+import { SERVICE } from '../../api/releases';
+import { tracesOf, type FoundTrace } from '../../api/search';
+import { textAt } from '../../api/values';
+import { alsoWith, REQUESTS } from '../../query/spanFilters';
+import type { Range } from '../../state/range';
+
+/** With more requests than this, a server is not a developer's. */
+const MOST_REQUESTS = 1000;
+const PROCESS = ['service.instance.id', 'process.pid'];
+
+/** Two runs of a service, one after the other. Times are in unix seconds. */
+export interface Restart {
+  service: string;
+  /** The first request of the previous run, and that of the last. */
+  previous: number;
+  last: number;
+}
+
+/** The last restart in a range that was followed by a request; undefined if there is none, or much traffic. */
+export async function lastRestart(spans: string, range: Range, signal: AbortSignal): Promise<Restart | undefined> {
+  const fields = [SERVICE, ...PROCESS.map((key) => `resource.${key}`)].join(', ');
+  const query = `${alsoWith(spans, REQUESTS)} | select(${fields})`;
+  const traces = await tracesOf({ query, range, limit: MOST_REQUESTS }, signal);
+  return traces.length < MOST_REQUESTS ? restartIn(traces) : undefined;
+}
+
+/** Processes whose requests alternate are replicas, and not runs. */
+export function restartIn(traces: FoundTrace[]): Restart | undefined {
+  const services = new Map<string, Map<string, { first: number; last: number }>>();
+  for (const { startTimeUnixNano, spanSets } of traces) {
+    // The sides of a comparison are whole traces.
+    const at = Math.floor(Number(startTimeUnixNano) / 1e9);
+    for (const { attributes } of spanSets?.[0]?.spans ?? []) {
+      const service = textAt(attributes, 'service.name') ?? '';
+      const process = PROCESS.map((key) => textAt(attributes, key)).join();
+      const runs = services.get(service) ?? new Map<string, { first: number; last: number }>();
+      const { first = at, last = at } = runs.get(process) ?? {};
+      services.set(service, runs.set(process, { first: Math.min(first, at), last: Math.max(last, at) }));
+    }
+  }
+  return [...services]
+    .flatMap(([service, runs]) => {
+      const [last, previous, ...earlier] = [...runs.values()].sort((a, b) => b.first - a.first);
+      const areInTurn = previous && previous.last < last!.first && earlier.every((run) => run.last <= previous.first);
+      return areInTurn ? [{ service, previous: previous.first, last: last!.first }] : [];
+    })
+    .sort((a, b) => b.last - a.last)[0];
+}

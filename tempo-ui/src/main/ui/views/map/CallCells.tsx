@@ -1,0 +1,66 @@
+import type { Edge, MapNode } from '../../api/map';
+import { visible } from '../../api/values';
+import { hue } from '../../parts/colour';
+import { about, amount, failedText } from '../../parts/format';
+import type { View } from '../../state/url';
+import { nodeLink, tracesLink } from './links';
+
+/** The table cell with one end of a call. */
+export function Name({ node, edges, view }: { node: MapNode; edges: Edge[]; view: View }) {
+  return (
+    <td>
+      <a
+        class={node.kind === 'service' ? 'service' : ''}
+        style={node.kind === 'service' ? hue(node.name) : undefined}
+        href={nodeLink(node, edges, view)}
+      >
+        {visible(node.name) || 'unnamed'}
+      </a>
+    </td>
+  );
+}
+
+/** The table cells with the number, failures and p95 of calls. */
+export function Figures({ edge, view }: { edge: Edge; view: View }) {
+  const { calls, failed, refused, unanswered, stopped, p95Ms, linked, estimated } = edge;
+  return (
+    <>
+      <td>
+        <a href={tracesLink(edge, view)} title="Show traces with these calls">
+          {linked ? 'linked' : about(estimated, calls.toLocaleString('en'))}
+        </a>
+      </td>
+      <td>
+        {failed > 0 ? (
+          <a class="wrongs" href={tracesLink(edge, view, 'failed')} title="Show traces with these failures">
+            {about(estimated, failedText(failed, calls))}
+          </a>
+        ) : (
+          !linked && '0'
+        )}
+        {stopped && (
+          <span
+            class="wrongs"
+            title="There have been no calls since the caller began to fail: it may be unable to connect"
+          >
+            {' · stopped'}
+          </span>
+        )}
+        {unanswered > 0 && (
+          <span
+            class="hint"
+            title="The service has no span for these calls: it may be down"
+          >{` · ${unanswered.toLocaleString('en')} unanswered`}</span>
+        )}
+        {refused > 0 && (
+          <a
+            class="hint"
+            href={tracesLink(edge, view, 'refused')}
+            title="Responded with HTTP 4xx, or an equivalent gRPC code"
+          >{` · ${refused.toLocaleString('en')} refused`}</a>
+        )}
+      </td>
+      <td>{!linked && amount(p95Ms / 1000, 'seconds')}</td>
+    </>
+  );
+}

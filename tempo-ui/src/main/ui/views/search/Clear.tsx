@@ -1,0 +1,71 @@
+import { useEffect, useRef, useState } from 'preact/hooks';
+
+import { redact, storedTraces } from '../../api/clear';
+import { serverSettings } from '../../api/server';
+import { visible } from '../../api/values';
+import { about, count, time } from '../../parts/format';
+import { Problem } from '../../parts/Parts';
+import { useAnswer } from '../../state/answer';
+import { useView } from '../../state/url';
+
+/** A proxy may hide itself from the server, as nginx does by default, but not its name from the browser. */
+const LOOPBACK = /^((.+\.)?localhost\.?|127(\.\d+){3}|\[::1\])$/;
+
+/** On a developer's own server, the button that deletes all traces. */
+export function Clear() {
+  const { tenant } = useView();
+  const [isOpen, setOpen] = useState(false);
+  const { value: settings } = useAnswer(serverSettings, [tenant], { inBackground: true });
+  return settings?.clear && LOOPBACK.test(location.hostname) ? (
+    <>
+      <button type="button" class="quiet" title="Delete all traces" onClick={() => setOpen(true)}>
+        Clear
+      </button>
+      {isOpen && <Confirmation tenant={tenant} onClose={() => setOpen(false)} />}
+    </>
+  ) : null;
+}
+
+function Confirmation({ tenant, onClose }: { tenant: string | undefined; onClose(): void }) {
+  const dialog = useRef<HTMLDialogElement>(null);
+  useEffect(() => dialog.current!.showModal(), []);
+  const { value: stored, failure: uncounted } = useAnswer(storedTraces, [], { inBackground: true });
+  const [progress, setProgress] = useState<string>();
+  const [failure, setFailure] = useState<unknown>();
+  const remove = () => {
+    const report = (obstacle?: string) => setProgress(obstacle ? `Deleting: ${obstacle} …` : 'Deleting …');
+    report();
+    setFailure(undefined);
+    redact(stored!, report).then(
+      () => location.reload(),
+      (reason: unknown) => {
+        setProgress(undefined);
+        setFailure(reason);
+      },
+    );
+  };
+  const end = stored && 'end' in stored.selector ? Date.parse(stored.selector.end) : undefined;
+  return (
+    <dialog ref={dialog} class="clear" aria-labelledby="clear-title" onClose={onClose}>
+      <h2 id="clear-title">
+        {stored ? `Delete ${about(end !== undefined, count(stored.count, 'trace'))}?` : 'Counting the traces …'}
+      </h2>
+      <p>
+        {`These are all traces of ${tenant ? `the tenant ${visible(tenant)}` : 'this server'}, whatever the query and the time range. They cannot be restored. `}
+        {end === undefined
+          ? 'Traces that arrive from now on are kept.'
+          : `Traces that begin after ${time(end)} are kept.`}
+      </p>
+      {(failure ?? uncounted) !== undefined && <Problem failure={failure ?? uncounted} />}
+      <form method="dialog">
+        <button>{progress ? 'Close' : 'Cancel'}</button>{' '}
+        <button type="button" class="main" disabled={!stored?.count || progress !== undefined} onClick={remove}>
+          Delete
+        </button>{' '}
+        <span class="hint" role="status">
+          {visible(progress ?? '')}
+        </span>
+      </form>
+    </dialog>
+  );
+}

@@ -1,0 +1,61 @@
+import { mapOf, type Edge } from '../../api/map';
+import { Problem, Warnings } from '../../parts/Parts';
+import { useAnswer } from '../../state/answer';
+import { Figures, Name } from '../map/CallCells';
+import type { PartProps } from './part';
+
+/** The callers and the dependencies of a service, with the figures of the map. */
+export function Neighbours({ service, spans, range, view }: PartProps) {
+  const { value, failure, running } = useAnswer((signal) => mapOf(spans, range, signal), [spans, range, view.tenant]);
+  if (!value) {
+    return failure === undefined ? null : <Problem failure={failure} part="No callers and dependencies" />;
+  }
+  const nodes = new Map(value.nodes.map((node) => [node.id, node]));
+  const isOwn = (id: string) => {
+    const { kind, name, condition } = nodes.get(id)!;
+    return kind === 'service' && (name === service || condition?.endsWith(` ${JSON.stringify(service)}`));
+  };
+  const table = (title: string, edges: Edge[], end: 'from' | 'to') => (
+    <section>
+      <h3>
+        {title} {edges.length === 0 && <small class="hint">None that sent or appear in spans.</small>}
+      </h3>
+      {edges.length > 0 && (
+        <table class="calls">
+          <thead>
+            <tr>
+              {[end === 'from' ? 'From' : 'To', 'Calls', 'Failed', 'p95'].map((heading) => (
+                <th scope="col">{heading}</th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {edges.map((edge) => (
+              <tr key={`${edge.from}\n${edge.to}`}>
+                <Name node={nodes.get(edge[end])!} edges={edges} view={view} />
+                <Figures edge={edge} view={view} />
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      )}
+    </section>
+  );
+  return (
+    <>
+      <Warnings texts={value.warnings} />
+      <div class={running ? 'neighbours older' : 'neighbours'}>
+        {table(
+          'Callers',
+          value.edges.filter(({ to }) => isOwn(to)),
+          'from',
+        )}
+        {table(
+          'Dependencies',
+          value.edges.filter(({ from }) => isOwn(from)),
+          'to',
+        )}
+      </div>
+    </>
+  );
+}
