@@ -1,7 +1,7 @@
 package io.tempo.blockbuilder;
 
 import io.tempo.core.ingest.kafka.TracePartitioner;
-import io.tempo.core.tasks.Warnings;
+import io.tempo.core.tasks.RateLimitedLogger;
 
 import java.time.Duration;
 import java.util.List;
@@ -19,7 +19,7 @@ final class SmallBlocks {
     /** At S3's prices, so many blocks cost about $300 a month. */
     private static final long MAX_PER_HOUR = 10_000;
 
-    private final Warnings warnings = new Warnings(SmallBlocks.class);
+    private final RateLimitedLogger warnings = new RateLimitedLogger(SmallBlocks.class);
 
     /**
      * Warns if the sections of all partitions are likely to give too many small blocks.

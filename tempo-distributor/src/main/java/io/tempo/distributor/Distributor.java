@@ -17,7 +17,7 @@ import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.otlp.SpanRejection;
 import io.tempo.core.server.RequestException;
-import io.tempo.core.tasks.Warnings;
+import io.tempo.core.tasks.RateLimitedLogger;
 
 import java.time.Duration;
 import java.util.List;
@@ -46,7 +46,7 @@ public final class Distributor {
     private final boolean takesLogs;
     private final LogRecordCounts logRecords;
     private final RefusedOrigins refusedOrigins = new RefusedOrigins();
-    private final Warnings warnings = new Warnings(Distributor.class);
+    private final RateLimitedLogger warnings = new RateLimitedLogger(Distributor.class);
     private final Map<TenantId, RateLimiter> limiters = RecentTenants.newMap();
     private final Map<TenantId, RateLimiter> logLimiters = RecentTenants.newMap();
 

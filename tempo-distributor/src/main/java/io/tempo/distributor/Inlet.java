@@ -5,7 +5,7 @@ import io.micrometer.core.instrument.Counter;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.RequestException;
-import io.tempo.core.tasks.Warnings;
+import io.tempo.core.tasks.RateLimitedLogger;
 import io.tempo.distributor.format.OtlpAssembler;
 
 import java.time.Duration;
@@ -14,7 +14,7 @@ import java.util.Optional;
 /** One format on one transport, connected to the distributor. Thread-safe. */
 final class Inlet {
 
-    private static final Warnings WARNINGS = new Warnings(Receivers.class);
+    private static final RateLimitedLogger WARNINGS = new RateLimitedLogger(Receivers.class);
 
     private final Distributor distributor;
     private final String receiver;

@@ -4,7 +4,7 @@ import io.grpc.Status;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.RequestException;
-import io.tempo.core.tasks.Warnings;
+import io.tempo.core.tasks.RateLimitedLogger;
 
 import org.apache.kafka.common.TopicPartition;
 
@@ -79,7 +79,7 @@ final class KafkaBacklog {
         long dueNanos = nanoClock.getAsLong();
     }
 
-    private final Warnings warnings = new Warnings(KafkaReceiver.class);
+    private final RateLimitedLogger warnings = new RateLimitedLogger(KafkaReceiver.class);
     private final Inlet inlet;
     private final Executor workers;
     private final LongSupplier nanoClock;

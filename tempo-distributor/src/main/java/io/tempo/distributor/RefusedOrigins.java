@@ -10,7 +10,7 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 
-import io.tempo.core.tasks.Warnings;
+import io.tempo.core.tasks.RateLimitedLogger;
 
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -34,7 +34,7 @@ final class RefusedOrigins {
 
     private record Refusals(long requests, Instant last) {}
 
-    private final Warnings warnings = new Warnings(RefusedOrigins.class);
+    private final RateLimitedLogger warnings = new RateLimitedLogger(RefusedOrigins.class);
     private final SequencedMap<Source, Refusals> refused = new LinkedHashMap<>();
 
     /** A decorator for a receiver; it goes outside of the one that answers preflight requests. */

@@ -4,7 +4,7 @@ import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.TenantBlocks;
-import io.tempo.core.tasks.Warnings;
+import io.tempo.core.tasks.RateLimitedLogger;
 
 import java.time.Duration;
 import java.util.Optional;
@@ -20,7 +20,7 @@ final class Capacity {
 
     private final LiveContext context;
     private final LiveTenants tenants;
-    private final Warnings warnings = new Warnings(Capacity.class);
+    private final RateLimitedLogger warnings = new RateLimitedLogger(Capacity.class);
     private volatile long listedBlocks;
 
     Capacity(LiveContext context, LiveTenants tenants) {

@@ -9,8 +9,8 @@ import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.recent.LivePart;
-import io.tempo.core.recent.LivePiece;
 import io.tempo.core.recent.RecentPart;
+import io.tempo.core.recent.SegmentSlice;
 
 import java.lang.ref.WeakReference;
 import java.util.Arrays;
@@ -28,7 +28,7 @@ final class LiveSnapshot implements LivePart {
 
     private final LiveTenant tenant;
     private final UUID blockId;
-    private final SegmentPieces pieces;
+    private final SegmentSlices pieces;
 
     /** Null once this has expired. */
     private volatile SpanColumns held;
@@ -52,7 +52,7 @@ final class LiveSnapshot implements LivePart {
             LiveTenant tenant,
             UUID blockId,
             SpanColumns columns,
-            SegmentPieces pieces,
+            SegmentSlices pieces,
             long startNanos,
             long endNanos) {
         this.pieces = pieces;
@@ -175,12 +175,12 @@ final class LiveSnapshot implements LivePart {
     }
 
     @Override
-    public List<LivePiece> pieces() {
+    public List<SegmentSlice> pieces() {
         return pieces.of(columns());
     }
 
     @Override
-    public List<LivePiece> pieces(long queryStartNanos, long completeNanos) {
+    public List<SegmentSlice> pieces(long queryStartNanos, long completeNanos) {
         return pieces.of(columns(), queryStartNanos, completeNanos);
     }
 

@@ -51,7 +51,7 @@ final class Segment {
     final Set<UUID> carriedFrom = new HashSet<>();
 
     final GrowingTraces growing = new GrowingTraces();
-    final SegmentPieces pieces = new SegmentPieces();
+    final SegmentSlices pieces = new SegmentSlices();
 
     private final SpanColumnsBuilder builder;
     private OtlpColumnAppender appender;

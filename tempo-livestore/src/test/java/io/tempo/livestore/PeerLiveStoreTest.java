@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.core.config.PeersConfig;
 import io.tempo.core.peers.Member;
-import io.tempo.core.peers.Roster;
+import io.tempo.core.peers.MembershipSnapshot;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.recent.RecentView;
@@ -232,8 +232,8 @@ class PeerLiveStoreTest {
 
         peers.pass(Duration.ofMinutes(9));
         assertThat(other.peer.roster().entries())
-                .extracting(Roster.Entry::state)
-                .containsExactly(Roster.State.MISSING, Roster.State.SELF);
+                .extracting(MembershipSnapshot.Entry::state)
+                .containsExactly(MembershipSnapshot.State.MISSING, MembershipSnapshot.State.SELF);
         assertThat(other.query().missing()).isNotEmpty();
         assertThat(other.peer.areAllRunning()).isFalse();
         peers.pass(Duration.ofMinutes(2));

@@ -10,8 +10,8 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.index.IndexStore;
+import io.tempo.core.index.facts.FactsPart;
 import io.tempo.core.index.file.IndexFile;
-import io.tempo.core.index.tracerows.RowsPart;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.load.LoadShape;
@@ -186,7 +186,7 @@ class SectionStoreTest {
                 BlockPart block = (BlockPart) view.parts().getFirst();
                 IndexStore indexes = IndexStore.of(block);
                 IndexFile index = indexes.open(indexes.earlyIndex(block.meta()).orElseThrow());
-                assertThat(RowsPart.isIn(index)).isTrue();
+                assertThat(FactsPart.isIn(index)).isTrue();
                 assertThat(index.hasEarlierVersionOf("rollup.directories.99")).isFalse();
             }
         }

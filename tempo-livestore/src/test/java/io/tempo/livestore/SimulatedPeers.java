@@ -14,12 +14,12 @@ import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.peers.LeaseWatch;
 import io.tempo.core.peers.Member;
+import io.tempo.core.peers.MembershipSnapshot;
 import io.tempo.core.peers.Peer;
 import io.tempo.core.peers.PeerBackend;
 import io.tempo.core.peers.PeerCalls;
 import io.tempo.core.peers.PeerTimes;
 import io.tempo.core.peers.PushOutcome;
-import io.tempo.core.peers.Roster;
 import io.tempo.core.peers.TraceRouter;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentPartitions;
@@ -458,7 +458,7 @@ final class SimulatedPeers implements AutoCloseable {
 
         /** Asks for all spans, as a query-frontend does. */
         Answer query() throws IOException {
-            Roster roster = peer.roster();
+            MembershipSnapshot roster = peer.roster();
             KnownBlocks known = blocks.known(TENANT);
             Answer answer = new Answer(new HashMap<>(), new ArrayList<>(known.missing()));
             roster.doubt().ifPresent(answer.missing::add);

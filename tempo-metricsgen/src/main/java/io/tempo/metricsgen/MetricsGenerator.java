@@ -13,7 +13,7 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.overrides.Overrides;
 import io.tempo.core.server.StatusPage;
-import io.tempo.core.tasks.Warnings;
+import io.tempo.core.tasks.RateLimitedLogger;
 import io.tempo.metricsgen.processor.ProcessorSettings;
 import io.tempo.metricsgen.registry.Registry;
 import io.tempo.metricsgen.registry.RegistrySettings;
@@ -73,7 +73,7 @@ public final class MetricsGenerator implements AutoCloseable {
             Thread.ofPlatform().daemon().name("metrics-collector").unstarted(this::run);
     private volatile String instanceSuffix = "";
     private long configuredMillis;
-    private final Warnings warnings = new Warnings(MetricsGenerator.class);
+    private final RateLimitedLogger warnings = new RateLimitedLogger(MetricsGenerator.class);
     private long warnedSpans;
 
     /** Spans of tenants that have no generator because the memory budget was used up. */

@@ -6,7 +6,7 @@ import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
-import io.tempo.core.tasks.Warnings;
+import io.tempo.core.tasks.RateLimitedLogger;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,7 +47,7 @@ public final class SpanTap implements SpanSink, AutoCloseable {
 
     private boolean closed;
 
-    private final Warnings warnings = new Warnings(SpanTap.class);
+    private final RateLimitedLogger warnings = new RateLimitedLogger(SpanTap.class);
 
     private record Stored(SpanBatch batch, long bytes) {}
 

@@ -5,8 +5,8 @@ import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.core.config.PeersConfig;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.peers.Member;
+import io.tempo.core.peers.MembershipSnapshot;
 import io.tempo.core.peers.Peer;
-import io.tempo.core.peers.Roster;
 import io.tempo.livestore.LiveStore;
 import io.tempo.livestore.PeerLiveStore;
 
@@ -85,7 +85,7 @@ public final class PeerSpans implements RecentSpans {
 
     @Override
     public Optional<Instances> instances() {
-        Roster roster = peer.roster();
+        MembershipSnapshot roster = peer.roster();
         Optional<Member> self = peer.self();
         List<Instances.Instance> others =
                 roster.members().stream()

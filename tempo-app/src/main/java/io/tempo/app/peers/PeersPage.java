@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.core.peers.Member;
+import io.tempo.core.peers.MembershipSnapshot;
 import io.tempo.core.peers.Peer;
-import io.tempo.core.peers.Roster;
 import io.tempo.core.peers.remote.PeerClient;
 import io.tempo.core.server.StatusPage;
 
@@ -22,11 +22,11 @@ public final class PeersPage {
         return new StatusPage("/status/peers", "Instances", () -> json(peer.roster(), client));
     }
 
-    private static JsonNode json(Roster roster, PeerClient client) {
+    private static JsonNode json(MembershipSnapshot roster, PeerClient client) {
         ObjectNode page = JsonNodeFactory.instance.objectNode();
         roster.doubt().ifPresent(doubt -> page.put("problem", doubt));
         ArrayNode instances = page.putArray("instances");
-        for (Roster.Entry entry : roster.entries()) {
+        for (MembershipSnapshot.Entry entry : roster.entries()) {
             Member member = entry.member();
             instances
                     .addObject()

@@ -8,11 +8,11 @@ import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.distributor.FileConversion;
 import io.tempo.querier.api.QueryApi;
-import io.tempo.querier.frontend.FrontendMetrics;
-import io.tempo.querier.frontend.JobQueue;
 import io.tempo.querier.frontend.QueryFrontend;
-import io.tempo.querier.frontend.RecentSource;
 import io.tempo.querier.frontend.ResultCache;
+import io.tempo.querier.frontend.queue.FrontendMetrics;
+import io.tempo.querier.frontend.queue.JobQueue;
+import io.tempo.querier.sources.RecentSource;
 
 import java.io.IOException;
 import java.time.Duration;

@@ -12,10 +12,10 @@ import io.tempo.core.config.PeersConfig;
 import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.peers.LeaseWatch;
+import io.tempo.core.peers.MembershipSnapshot;
 import io.tempo.core.peers.Peer;
 import io.tempo.core.peers.PeerBackend;
 import io.tempo.core.peers.PeerTimes;
-import io.tempo.core.peers.Roster;
 import io.tempo.core.peers.TraceRouter;
 import io.tempo.core.peers.remote.PeerClient;
 import io.tempo.core.peers.remote.PeerServer;
@@ -29,12 +29,12 @@ import io.tempo.livestore.LiveStoreSettings;
 import io.tempo.livestore.PeerLiveStore;
 import io.tempo.livestore.kafka.AdvertisedAddress;
 import io.tempo.querier.PartitionReader;
-import io.tempo.querier.frontend.FrontendMetrics;
-import io.tempo.querier.frontend.JobQueue;
-import io.tempo.querier.frontend.RecentSource;
+import io.tempo.querier.frontend.queue.FrontendMetrics;
+import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.remote.LiveStoreServer;
 import io.tempo.querier.remote.PeerJobs;
 import io.tempo.querier.remote.SpreadScans;
+import io.tempo.querier.sources.RecentSource;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -201,7 +201,7 @@ final class PeerParts implements RecentParts {
     }
 
     private void bindMetrics() {
-        for (Roster.State state : Roster.State.values()) {
+        for (MembershipSnapshot.State state : MembershipSnapshot.State.values()) {
             Gauge.builder(
                             "tempo_peers_members",
                             () ->

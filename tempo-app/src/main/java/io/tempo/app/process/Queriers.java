@@ -3,8 +3,8 @@ package io.tempo.app.process;
 import io.tempo.core.config.StorageBackend;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.querier.Querier;
-import io.tempo.querier.frontend.JobQueue;
-import io.tempo.querier.frontend.LocalWorkers;
+import io.tempo.querier.frontend.queue.JobQueue;
+import io.tempo.querier.frontend.queue.LocalWorkers;
 import io.tempo.querier.job.JobRunner;
 
 /**

@@ -11,10 +11,10 @@ import io.tempo.core.ingest.kafka.PartitionOwners;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.lease.SharedState;
-import io.tempo.querier.frontend.FrontendMetrics;
-import io.tempo.querier.frontend.JobQueue;
-import io.tempo.querier.frontend.RecentSource;
+import io.tempo.querier.frontend.queue.FrontendMetrics;
+import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.remote.JobServer;
+import io.tempo.querier.sources.RecentSource;
 
 import java.io.IOException;
 import java.util.Optional;

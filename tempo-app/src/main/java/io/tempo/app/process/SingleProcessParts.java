@@ -6,9 +6,9 @@ import io.tempo.core.ingest.SpanSink;
 import io.tempo.livestore.LiveStore;
 import io.tempo.livestore.LiveStoreSettings;
 import io.tempo.querier.Querier;
-import io.tempo.querier.frontend.FrontendMetrics;
-import io.tempo.querier.frontend.JobQueue;
-import io.tempo.querier.frontend.RecentSource;
+import io.tempo.querier.frontend.queue.FrontendMetrics;
+import io.tempo.querier.frontend.queue.JobQueue;
+import io.tempo.querier.sources.RecentSource;
 
 import java.io.IOException;
 import java.nio.file.Path;

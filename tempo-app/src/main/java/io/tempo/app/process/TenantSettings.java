@@ -12,7 +12,7 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.overrides.Overrides;
 import io.tempo.distributor.IngestionLimits;
 import io.tempo.livestore.TenantPolicy;
-import io.tempo.querier.api.QueryLimits;
+import io.tempo.querier.api.request.QueryLimits;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

@@ -20,9 +20,9 @@ import io.tempo.backend.scheduler.state.BlockListRefresh;
 import io.tempo.backend.scheduler.state.Commit;
 import io.tempo.backend.scheduler.state.FinishedJobs;
 import io.tempo.backend.scheduler.state.JobLock;
-import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.RunningJob;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.NoSuchObjectException;
@@ -46,8 +46,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Assigns jobs and takes their results while this process holds the lease. Thread-safe.
  *
- * <p>A commit is stored in the {@link Ledger} before any block changes. An assignment that a crash
- * loses costs only the job's work: the next lease holder refuses its result.
+ * <p>A commit is stored in the {@link SchedulerStateStore} before any block changes. An assignment
+ * that a crash loses costs only the job's work: the next lease holder refuses its result.
  */
 final class ActiveScheduler {
 
@@ -60,7 +60,7 @@ final class ActiveScheduler {
     private static final Duration FLAGS_COUNT = Duration.ofDays(1);
 
     private final JobLock jobLock = new JobLock();
-    private final Ledger ledger;
+    private final SchedulerStateStore ledger;
     private final SchedulerContext context;
     private final FinishedJobs finished;
     private final Committer committer;
@@ -84,7 +84,7 @@ final class ActiveScheduler {
     private record Assigned(MergeQueue.Merge merge, long bytes) {}
 
     ActiveScheduler(
-            Ledger ledger,
+            SchedulerStateStore ledger,
             SchedulerContext context,
             FinishedJobs finished,
             LocalRedactions local,
@@ -123,7 +123,7 @@ final class ActiveScheduler {
         this.since = context.clocks().nanos();
     }
 
-    Ledger ledger() {
+    SchedulerStateStore ledger() {
         return ledger;
     }
 

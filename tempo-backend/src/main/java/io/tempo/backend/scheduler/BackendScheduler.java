@@ -14,8 +14,8 @@ import io.tempo.backend.redaction.Redactions;
 import io.tempo.backend.scheduler.redaction.LocalRedactions;
 import io.tempo.backend.scheduler.state.BlockListRefresh;
 import io.tempo.backend.scheduler.state.FinishedJobs;
-import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
@@ -195,7 +195,8 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         try {
             active =
                     new ActiveScheduler(
-                            new Ledger(lease, context.store().objects().limitsRewrites()),
+                            new SchedulerStateStore(
+                                    lease, context.store().objects().limitsRewrites()),
                             context,
                             finished,
                             local,

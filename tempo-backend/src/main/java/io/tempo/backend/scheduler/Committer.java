@@ -3,10 +3,10 @@ package io.tempo.backend.scheduler;
 import io.tempo.backend.scheduler.retention.BlockMarker;
 import io.tempo.backend.scheduler.retention.ExpiredBlocks;
 import io.tempo.backend.scheduler.state.Commit;
-import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.RunningJob;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerState;
+import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.storage.blocks.BlockStore;
 
@@ -30,7 +30,7 @@ final class Committer {
 
     private static final Logger LOG = LoggerFactory.getLogger(Committer.class);
 
-    private final Ledger ledger;
+    private final SchedulerStateStore ledger;
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
     private final BlockMarker marker;
@@ -38,7 +38,7 @@ final class Committer {
     /** The jobs of the ledger's commits that a thread is finishing, or has finished. */
     private final Set<UUID> taken = new HashSet<>();
 
-    Committer(Ledger ledger, SchedulerContext context, ExpiredBlocks expired) {
+    Committer(SchedulerStateStore ledger, SchedulerContext context, ExpiredBlocks expired) {
         this.ledger = ledger;
         this.context = context;
         this.expired = expired;

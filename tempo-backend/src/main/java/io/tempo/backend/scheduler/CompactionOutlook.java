@@ -3,8 +3,8 @@ package io.tempo.backend.scheduler;
 import io.tempo.backend.scheduler.index.Compaction;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
 import io.tempo.backend.scheduler.state.JobLock;
-import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.model.TenantId;
 
 import java.time.Duration;
@@ -14,7 +14,7 @@ import java.util.UUID;
 
 /** Tells the index scheduler which blocks are not worth indexing yet. Thread-safe. */
 record CompactionOutlook(
-        Ledger ledger, SchedulerContext context, MergeQueue merges, JobLock jobLock)
+        SchedulerStateStore ledger, SchedulerContext context, MergeQueue merges, JobLock jobLock)
         implements Compaction {
 
     @Override

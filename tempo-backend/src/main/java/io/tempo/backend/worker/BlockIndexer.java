@@ -13,7 +13,7 @@ import io.tempo.core.index.search.Omissions;
 import io.tempo.core.model.SizeSettings;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.split.Neighbours;
-import io.tempo.core.tasks.Warnings;
+import io.tempo.core.tasks.RateLimitedLogger;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +43,7 @@ public final class BlockIndexer {
     private final Counter dayFiles;
     private final Counter errors;
     private final Counter omittedFields;
-    private final Warnings warnings = new Warnings(BlockIndexer.class);
+    private final RateLimitedLogger warnings = new RateLimitedLogger(BlockIndexer.class);
 
     public BlockIndexer(IndexStore store, MeterRegistry registry) {
         this.store = store;

@@ -10,7 +10,7 @@ import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.search.MatchingTraces;
 import io.tempo.core.split.FragmentSource;
 import io.tempo.core.split.JoinedTable;
@@ -103,7 +103,11 @@ final class WholeTraceFilter implements DropFilter {
             List<FragmentSource> compared = Stream.concat(inputs.stream(), some.stream()).toList();
             SplitFinder.Found found =
                     SplitFinder.find(
-                            compared, inputs.size(), Long.MAX_VALUE, ReadGate.OPEN, interrupted);
+                            compared,
+                            inputs.size(),
+                            Long.MAX_VALUE,
+                            ReadThrottle.OPEN,
+                            interrupted);
             if (!found.failures().isEmpty()) {
                 Exception first = found.failures().getFirst();
                 throw new IOException(
@@ -179,7 +183,7 @@ final class WholeTraceFilter implements DropFilter {
             for (TraceBatches.Share share : shares) {
                 if (share.traces().contains(trace)) {
                     for (TraceTable fragment :
-                            share.source().fragments(id, ReadGate.OPEN).orElseThrow()) {
+                            share.source().fragments(id, ReadThrottle.OPEN).orElseThrow()) {
                         if (!query.in(fragment).isEmpty()) {
                             return true;
                         }

@@ -12,11 +12,11 @@ import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.config.Limits.TraceRetention;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
+import io.tempo.core.index.facts.FactsPart;
+import io.tempo.core.index.facts.HashIndex;
+import io.tempo.core.index.facts.StoredFacts;
+import io.tempo.core.index.facts.TraceFacts;
 import io.tempo.core.index.file.IndexFile;
-import io.tempo.core.index.tracerows.HashIndex;
-import io.tempo.core.index.tracerows.RowsPart;
-import io.tempo.core.index.tracerows.StoredRows;
-import io.tempo.core.index.tracerows.TraceRows;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.ObjectInfo;
 
@@ -101,11 +101,11 @@ final class RowRemovalTest {
                 UUID block = UUID.fromString(object.key().split("/", 3)[1]);
                 IndexFile index =
                         indexes.open(new IndexEntry(object.key(), object.size(), List.of(block)));
-                TraceRows rows = new StoredRows(RowsPart.head(index, 0), index, false).traces();
+                TraceFacts rows = new StoredFacts(FactsPart.head(index, 0), index, false).traces();
                 HashIndex hashes =
                         HashIndex.of(IntStream.range(0, rows.size()).mapToLong(rows::hash));
                 LongStream.rangeClosed(1, 3)
-                        .filter(trace -> hashes.find(TraceRows.hashOf(new TraceId(0, trace))) >= 0)
+                        .filter(trace -> hashes.find(TraceFacts.hashOf(new TraceId(0, trace))) >= 0)
                         .forEach(traces::add);
             }
         }

@@ -16,7 +16,7 @@ import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
-import io.tempo.core.tasks.Warnings;
+import io.tempo.core.tasks.RateLimitedLogger;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -55,7 +55,7 @@ public final class Forwarders implements SpanSink, AutoCloseable {
 
     private final Map<String, Target> targets = new HashMap<>();
     private final Map<QueueKey, Queue> queues;
-    private final Warnings warnings = new Warnings(Forwarders.class);
+    private final RateLimitedLogger warnings = new RateLimitedLogger(Forwarders.class);
     private final Function<TenantId, List<String>> namesOfTenant;
     private final SpanSink next;
     private final MeterRegistry registry;

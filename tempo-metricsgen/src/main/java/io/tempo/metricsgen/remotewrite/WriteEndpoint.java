@@ -14,7 +14,7 @@ import io.tempo.core.config.RemoteWriteConfig;
 import io.tempo.core.config.schema.Secret;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.BuildInfo;
-import io.tempo.core.tasks.Warnings;
+import io.tempo.core.tasks.RateLimitedLogger;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -65,7 +65,7 @@ final class WriteEndpoint implements AutoCloseable {
     private final HttpPoster transport;
     private final List<RelabelRule> relabelling;
     private final Semaphore requests;
-    private final Warnings warnings = new Warnings(WriteEndpoint.class);
+    private final RateLimitedLogger warnings = new RateLimitedLogger(WriteEndpoint.class);
 
     private WriteEndpoint(
             RemoteWriteConfig config,
@@ -302,7 +302,7 @@ final class WriteEndpoint implements AutoCloseable {
     }
 
     /** Shared by the senders of all tenants. */
-    Warnings warnings() {
+    RateLimitedLogger warnings() {
         return warnings;
     }
 

@@ -22,6 +22,7 @@ import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.S3TestServer;
 import io.tempo.core.testing.SharedBroker;
 import io.tempo.core.testing.TestIssuer;
+import io.tempo.integration.DistributedConfig;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;

@@ -2,6 +2,8 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.integration.TestTempo;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 

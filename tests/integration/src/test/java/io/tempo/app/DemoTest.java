@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FullSuite;
+import io.tempo.integration.ChildTempo;
+import io.tempo.integration.MainProcess;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

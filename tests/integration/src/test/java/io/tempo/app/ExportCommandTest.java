@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.core.testing.Golden;
 import io.tempo.core.testing.GoldenTraces;
+import io.tempo.integration.TestTempo;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

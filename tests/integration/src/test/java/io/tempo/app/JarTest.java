@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tempo.core.testing.ChildJvm;
+import io.tempo.integration.ChildTempo;
+import io.tempo.integration.Load;
 import io.tempo.launcher.Launcher;
 
 import org.junit.jupiter.api.BeforeEach;

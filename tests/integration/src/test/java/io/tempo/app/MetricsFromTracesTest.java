@@ -15,6 +15,7 @@ import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.PrometheusServer;
 import io.tempo.core.testing.PrometheusServer.Sample;
 import io.tempo.core.testing.Traces;
+import io.tempo.integration.TestTempo;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

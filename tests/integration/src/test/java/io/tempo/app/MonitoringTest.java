@@ -14,6 +14,8 @@ import io.tempo.core.testing.Golden;
 import io.tempo.core.testing.PrometheusServer;
 import io.tempo.core.testing.S3TestServer;
 import io.tempo.core.testing.SharedBroker;
+import io.tempo.integration.DistributedConfig;
+import io.tempo.integration.TempoClient;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;

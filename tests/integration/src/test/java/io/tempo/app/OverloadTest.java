@@ -14,6 +14,7 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.load.LoadShape;
 import io.tempo.core.tempopb.TraceByIDResponse;
 import io.tempo.core.testing.FullSuite;
+import io.tempo.integration.TestTempo;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

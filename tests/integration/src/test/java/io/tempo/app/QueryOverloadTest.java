@@ -8,6 +8,9 @@ import io.tempo.core.testing.ChildJvm;
 import io.tempo.core.testing.FixedPorts;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.S3TestServer;
+import io.tempo.integration.MainProcess;
+import io.tempo.integration.TempoClient;
+import io.tempo.integration.TestTempo;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;

@@ -3,6 +3,7 @@ package io.tempo.app;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.testing.Golden;
+import io.tempo.integration.TestTempo;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

@@ -12,6 +12,9 @@ import io.tempo.core.tempopb.SubmitRedactionRequest;
 import io.tempo.core.tempopb.SubmitRedactionResponse;
 import io.tempo.core.tempopb.TraceQLSelector;
 import io.tempo.core.testing.Eventually;
+import io.tempo.integration.Load;
+import io.tempo.integration.TempoClient;
+import io.tempo.integration.TestTempo;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

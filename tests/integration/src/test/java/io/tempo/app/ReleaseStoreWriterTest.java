@@ -19,6 +19,7 @@ import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FixedPorts;
 import io.tempo.core.testing.S3TestServer;
 import io.tempo.core.testing.SharedBroker;
+import io.tempo.integration.TempoClient;
 
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;

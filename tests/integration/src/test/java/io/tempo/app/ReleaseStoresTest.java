@@ -24,6 +24,8 @@ import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.Golden;
 import io.tempo.core.testing.S3TestServer;
 import io.tempo.core.testing.SharedBroker;
+import io.tempo.integration.TempoClient;
+import io.tempo.integration.TestTempo;
 
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;

@@ -3,6 +3,8 @@ package io.tempo.app;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.testing.Golden;
+import io.tempo.integration.ChildTempo;
+import io.tempo.integration.MainProcess;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

@@ -2,15 +2,17 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.index.facts.FactsPart;
 import io.tempo.core.index.file.IndexCache;
 import io.tempo.core.index.file.IndexFile;
-import io.tempo.core.index.tracerows.RowsPart;
 import io.tempo.core.testing.ChildJvm;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FixedPorts;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.S3TestServer;
 import io.tempo.core.testing.SharedBroker;
+import io.tempo.integration.SplitOrders;
+import io.tempo.integration.TempoClient;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -254,7 +256,7 @@ final class UpgradeTest {
             copy.put(
                     key,
                     s3.client().getObjectAsBytes(get -> get.bucket(bucket).key(key)).asByteArray());
-            return RowsPart.isIn(IndexFile.open(key, copy.open(key), new IndexCache(0)));
+            return FactsPart.isIn(IndexFile.open(key, copy.open(key), new IndexCache(0)));
         } catch (IOException | NoSuchKeyException e) {
             // The file has an earlier version, or was just deleted to be made again.
             return false;

@@ -17,7 +17,7 @@ import io.tempo.core.jobs.RecentJob;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.cost.Cost.Count;
-import io.tempo.querier.frontend.JobQueue;
+import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.simulation.Intercepts;
 import io.tempo.simulation.IoInterceptors;
 import io.tempo.simulation.MachineInterceptors;
@@ -46,7 +46,7 @@ public final class CostInterceptors {
         return CountingBucket.of(IoInterceptors.open(config, metrics));
     }
 
-    @Intercepts("io.tempo.querier.frontend.JobQueue$Worker")
+    @Intercepts("io.tempo.querier.frontend.queue.JobQueue$Worker")
     public static boolean give(JobQueue.Worker worker, JobQueue.Assignment job) {
         return SerialJob.run(worker, job);
     }

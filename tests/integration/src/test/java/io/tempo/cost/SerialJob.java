@@ -1,8 +1,8 @@
 package io.tempo.cost;
 
 import io.tempo.cost.Cost.Count;
-import io.tempo.querier.frontend.JobQueue.Assignment;
-import io.tempo.querier.frontend.JobQueue.Worker;
+import io.tempo.querier.frontend.queue.JobQueue.Assignment;
+import io.tempo.querier.frontend.queue.JobQueue.Worker;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;

@@ -5,8 +5,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.redaction.Redactions;
 import io.tempo.backend.scheduler.redaction.LocalRedactions.Report;
-import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerStateStore;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,7 +32,7 @@ public final class OtherProcesses {
     /** Long enough for a crashed process to restart and replay its write-ahead log. */
     static final Duration SILENCE = Duration.ofMinutes(5);
 
-    private final Ledger ledger;
+    private final SchedulerStateStore ledger;
     private final SchedulerContext context;
 
     /** The entries of processes that a redaction waits for, and since when they are unchanged. */
@@ -43,7 +43,7 @@ public final class OtherProcesses {
 
     private record Seen(JsonNode entry, long sinceNanos) {}
 
-    public OtherProcesses(Ledger ledger, SchedulerContext context) {
+    public OtherProcesses(SchedulerStateStore ledger, SchedulerContext context) {
         this.ledger = ledger;
         this.context = context;
     }

@@ -5,8 +5,8 @@ import io.tempo.backend.job.TraceSelector;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.redaction.RedactionSelectors;
 import io.tempo.backend.scheduler.retention.OpenRedactions;
-import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 
@@ -34,7 +34,7 @@ public final class RedactionQueue implements OpenRedactions {
     private static final Logger LOG = LoggerFactory.getLogger(RedactionQueue.class);
 
     private final RedactionRun.Parts parts;
-    private final Ledger ledger;
+    private final SchedulerStateStore ledger;
     private final SchedulerContext context;
     private final RedactionSelectors selectors;
     private final Map<UUID, RedactionRun> runs = new ConcurrentHashMap<>();

@@ -11,8 +11,8 @@ import io.tempo.backend.scheduler.retention.BlockDeleter;
 import io.tempo.backend.scheduler.retention.ExpiredBlocks;
 import io.tempo.backend.scheduler.state.BlockListRefresh;
 import io.tempo.backend.scheduler.state.JobLock;
-import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
@@ -55,7 +55,7 @@ public final class RedactionRun {
     private static final Logger LOG = LoggerFactory.getLogger(RedactionRun.class);
 
     private final Parts parts;
-    private final Ledger ledger;
+    private final SchedulerStateStore ledger;
     private final SchedulerContext context;
     private final UUID id;
     private final TenantId tenant;
@@ -81,7 +81,7 @@ public final class RedactionRun {
      * @param jobLock held while jobs begin and end
      */
     public record Parts(
-            Ledger ledger,
+            SchedulerStateStore ledger,
             SchedulerContext context,
             ExpiredBlocks expired,
             BlockDeleter deleter,

@@ -2,8 +2,8 @@ package io.tempo.backend.scheduler.retention;
 
 import com.google.common.collect.Lists;
 
-import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.CompactedBlock;
@@ -36,11 +36,12 @@ public final class BlockDeleter {
 
     private record SeenMark(Instant marked, long seenNanos) {}
 
-    private final Ledger ledger;
+    private final SchedulerStateStore ledger;
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
 
-    public BlockDeleter(Ledger ledger, SchedulerContext context, ExpiredBlocks expired) {
+    public BlockDeleter(
+            SchedulerStateStore ledger, SchedulerContext context, ExpiredBlocks expired) {
         this.ledger = ledger;
         this.context = context;
         this.expired = expired;

@@ -1,7 +1,7 @@
 package io.tempo.backend.scheduler.retention;
 
-import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.NoSuchObjectException;
@@ -20,12 +20,13 @@ import java.util.stream.Stream;
 /** Marks blocks as compacted, in the store and in this process's block list. */
 public final class BlockMarker {
 
-    private final Ledger ledger;
+    private final SchedulerStateStore ledger;
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
     private final Successors successors;
 
-    public BlockMarker(Ledger ledger, SchedulerContext context, ExpiredBlocks expired) {
+    public BlockMarker(
+            SchedulerStateStore ledger, SchedulerContext context, ExpiredBlocks expired) {
         this.ledger = ledger;
         this.context = context;
         this.expired = expired;

@@ -1,7 +1,7 @@
 package io.tempo.backend.scheduler.retention;
 
-import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  */
 final class DeletionBatch {
 
-    private final Ledger ledger;
+    private final SchedulerStateStore ledger;
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
     private final TenantId tenant;
@@ -56,7 +56,7 @@ final class DeletionBatch {
     }
 
     DeletionBatch(
-            Ledger ledger,
+            SchedulerStateStore ledger,
             SchedulerContext context,
             ExpiredBlocks expired,
             TenantId tenant,

@@ -3,8 +3,8 @@ package io.tempo.backend.scheduler.retention;
 import io.tempo.backend.scheduler.retention.ExpiredBlocks.Expired;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
 import io.tempo.backend.scheduler.state.Disk;
-import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
@@ -40,7 +40,7 @@ public final class DiskSpace {
     /** If no block can be deleted, not all of them must expire in the attempt. */
     private static final int MAX_FAILURES = 8;
 
-    private final Ledger ledger;
+    private final SchedulerStateStore ledger;
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
     private final BlockDeleter deleter;
@@ -50,7 +50,7 @@ public final class DiskSpace {
     /** Free bytes that end a pause: some file systems free the space of a file with a delay. */
     private long resumeAtBytes;
 
-    public DiskSpace(Ledger ledger, SchedulerContext context, ExpiredBlocks expired) {
+    public DiskSpace(SchedulerStateStore ledger, SchedulerContext context, ExpiredBlocks expired) {
         this.ledger = ledger;
         this.context = context;
         this.expired = expired;

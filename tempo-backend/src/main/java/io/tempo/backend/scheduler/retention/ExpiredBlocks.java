@@ -5,8 +5,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.backend.scheduler.state.JobLock;
-import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
 import io.tempo.core.json.Json;
@@ -47,7 +47,7 @@ public final class ExpiredBlocks {
 
     private static final Logger LOG = LoggerFactory.getLogger(ExpiredBlocks.class);
 
-    private final Ledger ledger;
+    private final SchedulerStateStore ledger;
     private final SchedulerContext context;
     private final BlockStore store;
     private final JobLock jobLock;
@@ -80,7 +80,7 @@ public final class ExpiredBlocks {
     }
 
     /** Has read no marker yet. */
-    public ExpiredBlocks(Ledger ledger, SchedulerContext context, JobLock jobLock) {
+    public ExpiredBlocks(SchedulerStateStore ledger, SchedulerContext context, JobLock jobLock) {
         this.ledger = ledger;
         this.context = context;
         this.store = context.store();

@@ -1,8 +1,8 @@
 package io.tempo.backend.scheduler.retention;
 
 import io.tempo.backend.redaction.Redaction;
-import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockStore;
 
@@ -25,7 +25,7 @@ final class Orphans {
     private static final Logger LOG = LoggerFactory.getLogger(Orphans.class);
     private static final Duration AGE = Duration.ofDays(1);
 
-    private final Ledger ledger;
+    private final SchedulerStateStore ledger;
     private final SchedulerContext context;
 
     /**
@@ -34,7 +34,7 @@ final class Orphans {
      */
     private final Map<TenantId, Set<UUID>> found = new HashMap<>();
 
-    Orphans(Ledger ledger, SchedulerContext context) {
+    Orphans(SchedulerStateStore ledger, SchedulerContext context) {
         this.ledger = ledger;
         this.context = context;
     }

@@ -3,10 +3,10 @@ package io.tempo.backend.scheduler.retention;
 import io.tempo.backend.scheduler.retention.ExpiredBlocks.Expired;
 import io.tempo.backend.scheduler.retention.ExpiredBlocks.Expiry;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
-import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.backend.scheduler.state.RetentionState;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
@@ -39,7 +39,7 @@ public final class Retention {
 
     private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
 
-    private final Ledger ledger;
+    private final SchedulerStateStore ledger;
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
 
@@ -56,7 +56,7 @@ public final class Retention {
     private long deletedAt;
 
     public Retention(
-            Ledger ledger,
+            SchedulerStateStore ledger,
             SchedulerContext context,
             ExpiredBlocks expired,
             RetentionHolds holds,

@@ -2,13 +2,13 @@ package io.tempo.backend.scheduler.retention;
 
 import io.tempo.backend.job.ExpiredTraces;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
-import io.tempo.backend.scheduler.state.Ledger;
 import io.tempo.backend.scheduler.state.Lifetime;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.backend.scheduler.state.RetentionState;
 import io.tempo.backend.scheduler.state.RetentionState.Cause;
 import io.tempo.backend.scheduler.state.RetentionState.Hold;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.Limits;
 import io.tempo.core.model.GoDuration;
@@ -46,7 +46,7 @@ public final class RetentionHolds {
     /** A longer outage cannot be told from a clock that is ahead. */
     private static final Duration SHORT_OUTAGE = Duration.ofMinutes(15);
 
-    private final Ledger ledger;
+    private final SchedulerStateStore ledger;
     private final SchedulerContext context;
     private final ClockWatch clock;
 
@@ -55,7 +55,7 @@ public final class RetentionHolds {
 
     private long countedAt;
 
-    public RetentionHolds(Ledger ledger, SchedulerContext context) {
+    public RetentionHolds(SchedulerStateStore ledger, SchedulerContext context) {
         this.ledger = ledger;
         this.context = context;
         this.clock = new ClockWatch(context.clocks());

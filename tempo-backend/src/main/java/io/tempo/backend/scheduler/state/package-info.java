@@ -1,5 +1,5 @@
 /**
- * What all parts of the scheduler share: its stored state ({@code Ledger}), its settings, the
- * policies of tenants, and its metrics.
+ * What all parts of the scheduler share: its stored state ({@code SchedulerStateStore}), its
+ * settings, the policies of tenants, and its metrics.
  */
 package io.tempo.backend.scheduler.state;

@@ -2,9 +2,9 @@ package io.tempo.core.index;
 
 import com.google.common.collect.ImmutableMap;
 
+import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
-import io.tempo.core.index.file.Weighed;
 
 import java.io.IOException;
 import java.util.AbstractList;
@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * The index files of a tenant, so that a query learns with one read which there are. It holds
  * nothing of spans. A catalog that is out of date only makes queries scan. Immutable.
  */
-public final class IndexCatalog implements Weighed {
+public final class IndexCatalog implements Cacheable {
     /** No files. */
     public static final IndexCatalog EMPTY = new IndexCatalog("", List.of(), List.of());
 

@@ -5,6 +5,7 @@ import com.google.common.io.Closer;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.index.copies.TraceCopiesPart;
+import io.tempo.core.index.facts.FactsPart;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexFile.Member;
 import io.tempo.core.index.file.IndexPart;
@@ -14,7 +15,6 @@ import io.tempo.core.index.rollup.RollupPart;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.index.search.TimesPart;
 import io.tempo.core.index.search.ValuesPart;
-import io.tempo.core.index.tracerows.RowsPart;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -36,7 +36,7 @@ final class IndexParts {
                     new RollupPart(),
                     new ValuesPart(),
                     new FlatTablePart(),
-                    new RowsPart());
+                    new FactsPart());
 
     /** The parts that scans read. Only index jobs read rollups. */
     static final List<IndexPart> FOR_JOBS =
@@ -63,7 +63,7 @@ final class IndexParts {
 
     /** Whether the index of a block has the current versions of its parts. */
     static boolean areCurrentIn(IndexFile index) throws IOException {
-        return RowsPart.isIn(index) && !areOutdatedIn(index);
+        return FactsPart.isIn(index) && !areOutdatedIn(index);
     }
 
     /** Whether a file of either kind has an earlier version of a part that day files have. */

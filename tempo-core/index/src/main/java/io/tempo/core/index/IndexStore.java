@@ -5,13 +5,13 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.SpooledSource;
 import io.tempo.core.index.copies.TraceCopiesPart;
+import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.index.file.DamagedIndexException;
 import io.tempo.core.index.file.IndexCache;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexFile.Member;
 import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexVersionException;
-import io.tempo.core.index.file.Weighed;
 import io.tempo.core.index.rollup.RollupPart;
 import io.tempo.core.model.SizeSettings;
 import io.tempo.core.model.TenantId;
@@ -24,7 +24,7 @@ import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.ObjectOutput;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockStore;
-import io.tempo.core.tasks.Warnings;
+import io.tempo.core.tasks.RateLimitedLogger;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -99,16 +99,16 @@ public final class IndexStore {
     private final ObjectStore objects;
     private final IndexCache cache;
     private final List<IndexPart> parts;
-    private final Warnings warnings = new Warnings(IndexStore.class);
+    private final RateLimitedLogger warnings = new RateLimitedLogger(IndexStore.class);
 
-    private record ReadCatalog(IndexCatalog catalog, long readNanos) implements Weighed {
+    private record ReadCatalog(IndexCatalog catalog, long readNanos) implements Cacheable {
         @Override
         public long memoryBytes() {
             return catalog.memoryBytes();
         }
     }
 
-    private record Probe(Optional<IndexEntry> found) implements Weighed {
+    private record Probe(Optional<IndexEntry> found) implements Cacheable {
         @Override
         public long memoryBytes() {
             return 0;

@@ -14,7 +14,7 @@ import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexWriter;
-import io.tempo.core.index.search.Conditions;
+import io.tempo.core.index.search.IndexPredicates;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.index.search.Omissions;
 import io.tempo.core.model.TenantId;
@@ -105,7 +105,10 @@ final class IndexStoreTest {
         BitSet all = new BitSet();
         all.set(0, file.rowGroups());
         return new IndexSearch(file)
-                        .matching(all, IndexSearch.Window.NONE, Conditions.of(TraceQl.parse(query)))
+                        .matching(
+                                all,
+                                IndexSearch.Window.NONE,
+                                IndexPredicates.of(TraceQl.parse(query)))
                         .stream()
                         .toArray();
     }
@@ -261,7 +264,7 @@ final class IndexStoreTest {
         assertThat(
                         Omissions.of(
                                 file,
-                                Conditions.of(TraceQl.parse("{ .id = `1-1` && name = `a` }"))))
+                                IndexPredicates.of(TraceQl.parse("{ .id = `1-1` && name = `a` }"))))
                 .containsOnlyKeys("span.id");
     }
 

@@ -13,7 +13,7 @@ import java.util.function.IntPredicate;
  * so it is stored as a child of that span, with one {@code exception} event and no duration. Such a
  * child stands for no work: it is no request, call or operation. Its status is ok, since a logged
  * exception does not say that anything failed. Queries and indexes read tables through {@link
- * VisibleSpans}, which hides these spans.
+ * TableWithoutLogs}, which hides these spans.
  */
 public final class LoggedExceptions {
 

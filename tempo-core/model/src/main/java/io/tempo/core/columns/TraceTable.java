@@ -61,7 +61,7 @@ public interface TraceTable {
 
     /**
      * Whether some spans may be {@linkplain LoggedExceptions log records}, which {@link
-     * VisibleSpans} hides. May say yes wrongly, never no.
+     * TableWithoutLogs} hides. May say yes wrongly, never no.
      */
     default boolean mayHaveLogRecords() {
         return false;

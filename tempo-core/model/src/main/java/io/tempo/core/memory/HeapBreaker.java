@@ -2,7 +2,7 @@ package io.tempo.core.memory;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tempo.core.tasks.Warnings;
+import io.tempo.core.tasks.RateLimitedLogger;
 
 /**
  * Checks a {@link MemoryPool} against the real heap, since estimates always miss something. If a
@@ -42,7 +42,7 @@ public final class HeapBreaker {
     private final Heap heap;
     private final Runnable onStall;
     private final Counter trips;
-    private final Warnings warnings = new Warnings(HeapBreaker.class);
+    private final RateLimitedLogger warnings = new RateLimitedLogger(HeapBreaker.class);
     private long hadRoomMillis;
     private long collectAtMillis;
     private long windowStartMillis;

@@ -18,7 +18,7 @@ public final class QueryAccount implements AutoCloseable {
     private final AtomicLong computedNanos = new AtomicLong();
 
     /** By purpose. Guarded by the lock of {@link #memory}. */
-    private final long[] held = new long[Purpose.values().length];
+    private final long[] held = new long[MemoryCategory.values().length];
 
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong peakBytes = new AtomicLong();
@@ -31,12 +31,12 @@ public final class QueryAccount implements AutoCloseable {
     }
 
     /** A new, empty reservation. */
-    public Reservation reserve(Purpose purpose) {
+    public Reservation reserve(MemoryCategory purpose) {
         return reserve(purpose, 0);
     }
 
     /** Likewise. Of the query's reservations that wait, the lowest number is served first. */
-    public Reservation reserve(Purpose purpose, long number) {
+    public Reservation reserve(MemoryCategory purpose, long number) {
         return new Reservation(this, number, purpose);
     }
 
@@ -78,11 +78,11 @@ public final class QueryAccount implements AutoCloseable {
         return bytes.get();
     }
 
-    long held(Purpose purpose) {
+    long held(MemoryCategory purpose) {
         return held[purpose.ordinal()];
     }
 
-    void add(Purpose purpose, long more) {
+    void add(MemoryCategory purpose, long more) {
         held[purpose.ordinal()] += more;
         peakBytes.accumulateAndGet(bytes.addAndGet(more), Math::max);
     }

@@ -1,7 +1,7 @@
 package io.tempo.core.memory;
 
 import io.tempo.core.model.TenantId;
-import io.tempo.core.tasks.Warnings;
+import io.tempo.core.tasks.RateLimitedLogger;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -23,8 +23,8 @@ import java.util.function.BooleanSupplier;
  * <p>Answers and results have fixed limits. An answer without room waits for older queries, and the
  * oldest may exceed the limit by the size of one answer. Jobs get the rest. They learn their size
  * while they read, so they wait while they hold memory. That cannot deadlock: jobs stay within the
- * share of their {@link Purpose}, except for one, the <em>leader</em>, which may take all that is
- * free and so always ends. When memory is short:
+ * share of their {@link MemoryCategory}, except for one, the <em>leader</em>, which may take all
+ * that is free and so always ends. When memory is short:
  *
  * <ol>
  *   <li>caches shrink;
@@ -64,11 +64,11 @@ public final class QueryMemory {
     private final MemoryAccount answers;
     private final MemoryAccount results;
     private final long originNanos = System.nanoTime();
-    private final Warnings warnings = new Warnings(QueryMemory.class);
+    private final RateLimitedLogger warnings = new RateLimitedLogger(QueryMemory.class);
     private final AtomicLong jobBytes = new AtomicLong();
 
     // Guarded by this.
-    private final long[] held = new long[Purpose.values().length];
+    private final long[] held = new long[MemoryCategory.values().length];
     private final Map<String, Long> answersByTenant = new HashMap<>();
     private final SequencedSet<QueryAccount> running = new LinkedHashSet<>();
     private final List<Request> waiting = new ArrayList<>();
@@ -81,7 +81,7 @@ public final class QueryMemory {
     /** A job's request for another size. */
     private static final class Request {
         final Reservation job;
-        final Purpose purpose;
+        final MemoryCategory purpose;
         final long bytes;
         final CountDownLatch decided = new CountDownLatch(1);
         boolean granted;
@@ -89,7 +89,7 @@ public final class QueryMemory {
         /** A copy, which does not change during a sort. */
         long rank;
 
-        Request(Reservation job, Purpose purpose, long bytes) {
+        Request(Reservation job, MemoryCategory purpose, long bytes) {
             this.job = job;
             this.purpose = purpose;
             this.bytes = bytes;
@@ -228,7 +228,7 @@ public final class QueryMemory {
         }
     }
 
-    private void set(Reservation user, Purpose purpose, long bytes) {
+    private void set(Reservation user, MemoryCategory purpose, long bytes) {
         long more = bytes - user.bytes;
         held[user.purpose.ordinal()] -= user.bytes;
         user.query.add(user.purpose, -user.bytes);
@@ -249,7 +249,7 @@ public final class QueryMemory {
 
     void awaitSet(
             Reservation job,
-            Purpose purpose,
+            MemoryCategory purpose,
             long bytes,
             Runnable beforeWaiting,
             BooleanSupplier cancelled) {
@@ -311,7 +311,7 @@ public final class QueryMemory {
         for (Request request : waiting) {
             if (request.isDecided() || request.job.query.isEnded()) {
                 request.decided.countDown();
-            } else if (!scansWait || request.purpose == Purpose.LOOKUP) {
+            } else if (!scansWait || request.purpose == MemoryCategory.LOOKUP) {
                 scansWait |= !tryGrant(request, room) && request.job.equals(leader);
             }
         }
@@ -347,15 +347,16 @@ public final class QueryMemory {
         if (request.job.equals(leader)) {
             return all <= leaderRoom(room);
         }
-        Purpose purpose = request.purpose;
+        MemoryCategory purpose = request.purpose;
         long others =
                 held[purpose.ordinal()] - heldBy(request.job, purpose) - heldBy(leader, purpose);
         return all <= room
                 && others + request.bytes <= room * purpose.share
-                && (purpose == Purpose.LOOKUP || !(pool.isHeapFull() || pool.areScansThrottled()));
+                && (purpose == MemoryCategory.LOOKUP
+                        || !(pool.isHeapFull() || pool.areScansThrottled()));
     }
 
-    private static long heldBy(Reservation job, Purpose purpose) {
+    private static long heldBy(Reservation job, MemoryCategory purpose) {
         return job != null && job.purpose == purpose ? job.bytes : 0;
     }
 
@@ -367,7 +368,7 @@ public final class QueryMemory {
             long wanted = leader.query.bytes() - leader.bytes + request.bytes;
             // One at a time: what an ended query is about to release may be enough.
             if (running.stream()
-                    .noneMatch(query -> query.isEnded() && query.held(Purpose.ANSWER) > 0)) {
+                    .noneMatch(query -> query.isEnded() && query.held(MemoryCategory.ANSWER) > 0)) {
                 end(
                         largest().filter(query -> query.bytes() > wanted).orElse(leader.query),
                         shortOfMemory());

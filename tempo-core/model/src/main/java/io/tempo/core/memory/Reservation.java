@@ -17,7 +17,7 @@ public final class Reservation implements AutoCloseable {
     long bytes;
     boolean staysLeader;
 
-    Reservation(QueryAccount query, long number, Purpose purpose) {
+    Reservation(QueryAccount query, long number, MemoryCategory purpose) {
         this.query = query;
         this.number = number;
         this.purpose = purpose;
@@ -38,7 +38,10 @@ public final class Reservation implements AutoCloseable {
      * @throws java.util.concurrent.CancellationException if cancelled or interrupted meanwhile
      */
     public void awaitSet(
-            Purpose newPurpose, long size, Runnable beforeWaiting, BooleanSupplier cancelled) {
+            MemoryCategory newPurpose,
+            long size,
+            Runnable beforeWaiting,
+            BooleanSupplier cancelled) {
         query.memory.awaitSet(this, newPurpose, size, beforeWaiting, cancelled);
     }
 

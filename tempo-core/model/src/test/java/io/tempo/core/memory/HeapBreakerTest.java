@@ -67,9 +67,11 @@ final class HeapBreakerTest {
         pool.addCache(160, cache::set);
         QueryAccount small = pool.queries().open("t");
         QueryAccount large = pool.queries().open("t");
-        large.reserve(Purpose.SCAN).force(250);
+        large.reserve(MemoryCategory.SCAN).force(250);
         Runnable scan =
-                () -> small.reserve(Purpose.SCAN).awaitSet(Purpose.SCAN, 1, () -> {}, () -> true);
+                () ->
+                        small.reserve(MemoryCategory.SCAN)
+                                .awaitSet(MemoryCategory.SCAN, 1, () -> {}, () -> true);
         heap.reachable = 970;
         heap.collect();
 
@@ -92,7 +94,9 @@ final class HeapBreakerTest {
     void aQueryThatHoldsLittleGoesOnOneJobAtATime() {
         QueryAccount query = pool.queries().open("t");
         Runnable scan =
-                () -> query.reserve(Purpose.SCAN).awaitSet(Purpose.SCAN, 10, () -> {}, () -> true);
+                () ->
+                        query.reserve(MemoryCategory.SCAN)
+                                .awaitSet(MemoryCategory.SCAN, 10, () -> {}, () -> true);
         heap.reachable = 970;
         heap.collect();
         pass(3, 0);
@@ -108,7 +112,9 @@ final class HeapBreakerTest {
         pool.addCache(160, cache::set);
         QueryAccount query = pool.queries().open("t");
         Runnable scan =
-                () -> query.reserve(Purpose.SCAN).awaitSet(Purpose.SCAN, 10, () -> {}, () -> true);
+                () ->
+                        query.reserve(MemoryCategory.SCAN)
+                                .awaitSet(MemoryCategory.SCAN, 10, () -> {}, () -> true);
         heap.uncollected = 880;
         pass(1, 0);
 

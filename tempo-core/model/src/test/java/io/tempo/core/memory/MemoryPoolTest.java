@@ -24,7 +24,7 @@ final class MemoryPoolTest {
     private final MemoryAccount ingest = pool.account("ingest", 2000);
 
     /** A job of a new query, which must get its memory without waiting. */
-    private Reservation job(Purpose purpose, long bytes) {
+    private Reservation job(MemoryCategory purpose, long bytes) {
         Reservation job = queries.open("t").reserve(purpose);
         job.awaitSet(purpose, bytes, () -> {}, () -> true);
         return job;
@@ -36,7 +36,9 @@ final class MemoryPoolTest {
         CountDownLatch waits = new CountDownLatch(1);
         CompletableFuture<Void> granted =
                 CompletableFuture.runAsync(
-                        () -> job.awaitSet(Purpose.SCAN, bytes, waits::countDown, () -> false),
+                        () ->
+                                job.awaitSet(
+                                        MemoryCategory.SCAN, bytes, waits::countDown, () -> false),
                         Thread::startVirtualThread);
         waits.await();
         return granted.whenComplete(
@@ -55,7 +57,7 @@ final class MemoryPoolTest {
         pool.rebalance();
         assertThat(cache.get()).isBetween(1100L, 1200L);
 
-        try (Reservation _ = job(Purpose.SCAN, 1200)) {
+        try (Reservation _ = job(MemoryCategory.SCAN, 1200)) {
             assertThat(cache).as("before the job allocates").hasValue(400);
         }
         ingest.release(2000);
@@ -67,10 +69,11 @@ final class MemoryPoolTest {
     void whileIngestIsBehindOnlyOneScanRunsAndLookupsGoOn() throws Exception {
         AtomicBoolean behind = new AtomicBoolean(true);
         pool.yieldToIngest(behind::get);
-        job(Purpose.SCAN, 10);
+        job(MemoryCategory.SCAN, 10);
 
-        CompletableFuture<Void> second = waitFor(queries.open("t").reserve(Purpose.SCAN), 10);
-        job(Purpose.LOOKUP, 10);
+        CompletableFuture<Void> second =
+                waitFor(queries.open("t").reserve(MemoryCategory.SCAN), 10);
+        job(MemoryCategory.LOOKUP, 10);
         assertThat(second).isNotDone();
 
         behind.set(false);
@@ -80,8 +83,8 @@ final class MemoryPoolTest {
 
     @Test
     void inAFullHeapWaitingJobsGiveUpEvenSmallReservations() throws Exception {
-        Reservation first = job(Purpose.SCAN, 10);
-        Reservation second = job(Purpose.SCAN, 10);
+        Reservation first = job(MemoryCategory.SCAN, 10);
+        Reservation second = job(MemoryCategory.SCAN, 10);
         pool.setHeapFull(true);
         CompletableFuture<Void> ofFirst = waitFor(first, 20);
         CompletableFuture<Void> ofSecond = waitFor(second, 20);
@@ -94,7 +97,7 @@ final class MemoryPoolTest {
 
     @Test
     void queriesNeverTakeFromTheLimitOfIngest() {
-        job(Purpose.SCAN, 3200);
+        job(MemoryCategory.SCAN, 3200);
 
         assertThat(ingest.tryAcquire(2000)).isTrue();
         assertThat(ingest.tryAcquire(1)).isFalse();
@@ -110,15 +113,15 @@ final class MemoryPoolTest {
 
     @Test
     void lookupsAndShortQueriesPassScansThatWait() throws Exception {
-        Reservation first = job(Purpose.SCAN, 1200);
-        job(Purpose.SCAN, 1200);
+        Reservation first = job(MemoryCategory.SCAN, 1200);
+        job(MemoryCategory.SCAN, 1200);
         QueryAccount slow = queries.open("t");
         slow.computed(TimeUnit.SECONDS.toNanos(5));
-        CompletableFuture<Void> ofSlow = waitFor(slow.reserve(Purpose.SCAN), 1000);
-        Reservation quick = queries.open("t").reserve(Purpose.SCAN);
+        CompletableFuture<Void> ofSlow = waitFor(slow.reserve(MemoryCategory.SCAN), 1000);
+        Reservation quick = queries.open("t").reserve(MemoryCategory.SCAN);
         CompletableFuture<Void> ofQuick = waitFor(quick, 1000);
 
-        job(Purpose.LOOKUP, 500).close();
+        job(MemoryCategory.LOOKUP, 500).close();
         first.close();
         ofQuick.get();
         assertThat(slow.peakBytes()).isZero();
@@ -129,11 +132,11 @@ final class MemoryPoolTest {
 
     @Test
     void aWaitingJobGivesItsMemoryToTheLeader() throws Exception {
-        Reservation other = job(Purpose.SCAN, 1000);
-        Reservation leader = job(Purpose.SCAN, 2000);
+        Reservation other = job(MemoryCategory.SCAN, 1000);
+        Reservation leader = job(MemoryCategory.SCAN, 2000);
         CompletableFuture<Void> ofOther = waitFor(other, 3000);
 
-        leader.awaitSet(Purpose.SCAN, 3000, () -> {}, () -> false);
+        leader.awaitSet(MemoryCategory.SCAN, 3000, () -> {}, () -> false);
 
         assertThatThrownBy(ofOther::get).hasCauseInstanceOf(MemoryRevokedException.class);
         assertThat(queries.used()).isEqualTo(3000);
@@ -144,22 +147,23 @@ final class MemoryPoolTest {
         assertThat(ingest.tryAcquire(2000)).isTrue();
 
         for (long bytes : List.of(3000L, 4000L)) {
-            assertThatThrownBy(() -> job(Purpose.SCAN, bytes))
+            assertThatThrownBy(() -> job(MemoryCategory.SCAN, bytes))
                     .hasMessageContaining("-Xmx")
                     .isInstanceOfSatisfying(
                             MemoryRefusedException.class,
                             e -> assertThat(e.isRetryable()).isEqualTo(bytes == 3000));
         }
-        job(Purpose.SCAN, 1200);
+        job(MemoryCategory.SCAN, 1200);
     }
 
     @Test
     void theLargestQueryIsEndedAndNotTheOneThatAsks() throws Exception {
         assertThat(ingest.tryAcquire(1200)).isTrue();
         QueryAccount large = queries.open("t");
-        Reservation answer = large.reserve(Purpose.ANSWER);
+        Reservation answer = large.reserve(MemoryCategory.ANSWER);
         answer.force(1800);
-        CompletableFuture<Void> small = waitFor(queries.open("t").reserve(Purpose.SCAN), 1700);
+        CompletableFuture<Void> small =
+                waitFor(queries.open("t").reserve(MemoryCategory.SCAN), 1700);
         assertThatThrownBy(large::check).hasMessageContaining("largest query");
         pool.rebalance();
         answer.close();
@@ -173,9 +177,9 @@ final class MemoryPoolTest {
     void theAnswersOfOnePageWaitForEachOtherWhileIngestIsFull() throws Exception {
         assertThat(ingest.tryAcquire(2000)).isTrue();
         QueryAccount first = queries.open("t");
-        Reservation oldest = first.reserve(Purpose.ANSWER);
-        Reservation second = queries.open("t").reserve(Purpose.ANSWER);
-        Reservation third = queries.open("t").reserve(Purpose.ANSWER);
+        Reservation oldest = first.reserve(MemoryCategory.ANSWER);
+        Reservation second = queries.open("t").reserve(MemoryCategory.ANSWER);
+        Reservation third = queries.open("t").reserve(MemoryCategory.ANSWER);
         assertThat(second.awaitAnswer(600, () -> {})).isTrue();
         assertThat(oldest.awaitAnswer(800, () -> {})).as("the oldest never waits").isTrue();
 
@@ -198,7 +202,7 @@ final class MemoryPoolTest {
 
     private long answerAll(String tenant) {
         long bytes = 0;
-        while (queries.open(tenant).reserve(Purpose.ANSWER).trySet(1)) {
+        while (queries.open(tenant).reserve(MemoryCategory.ANSWER).trySet(1)) {
             bytes++;
         }
         return bytes;

@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Reads the member list and keeps the {@link Roster} of this instance. Thread-safe. */
+/** Reads the member list and keeps the {@link MembershipSnapshot} of this instance. Thread-safe. */
 final class Membership {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
@@ -270,28 +270,30 @@ final class Membership {
         }
     }
 
-    synchronized Roster roster() {
-        List<Roster.Entry> entries = new ArrayList<>();
+    synchronized MembershipSnapshot roster() {
+        List<MembershipSnapshot.Entry> entries = new ArrayList<>();
         if (self != null) {
-            entries.add(new Roster.Entry(self, Roster.State.SELF, Duration.ZERO));
+            entries.add(
+                    new MembershipSnapshot.Entry(
+                            self, MembershipSnapshot.State.SELF, Duration.ZERO));
         }
         for (Seen seen : members.values()) {
             Member member = seen.heartbeat.member();
             if (self == null || !member.id().equals(self.id())) {
-                entries.add(new Roster.Entry(member, state(seen), seen.silence));
+                entries.add(new MembershipSnapshot.Entry(member, state(seen), seen.silence));
             }
         }
         entries.sort(
-                Comparator.comparing((Roster.Entry entry) -> entry.member().name())
+                Comparator.comparing((MembershipSnapshot.Entry entry) -> entry.member().name())
                         .thenComparing(entry -> entry.member().id()));
-        return new Roster(entries, doubt());
+        return new MembershipSnapshot(entries, doubt());
     }
 
-    private Roster.State state(Seen seen) {
+    private MembershipSnapshot.State state(Seen seen) {
         if (seen.goneAt > 0) {
-            return Roster.State.LEAVING;
+            return MembershipSnapshot.State.LEAVING;
         }
-        return isMissing(seen) ? Roster.State.MISSING : Roster.State.ACTIVE;
+        return isMissing(seen) ? MembershipSnapshot.State.MISSING : MembershipSnapshot.State.ACTIVE;
     }
 
     private Optional<String> doubt() {

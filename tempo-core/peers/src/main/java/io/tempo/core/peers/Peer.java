@@ -107,7 +107,7 @@ public final class Peer {
     }
 
     /** The members now. */
-    public Roster roster() {
+    public MembershipSnapshot roster() {
         return membership.roster();
     }
 
@@ -325,8 +325,8 @@ public final class Peer {
 
     private List<Member> others() {
         return roster().entries().stream()
-                .filter(entry -> entry.state() != Roster.State.SELF)
-                .map(Roster.Entry::member)
+                .filter(entry -> entry.state() != MembershipSnapshot.State.SELF)
+                .map(MembershipSnapshot.Entry::member)
                 .toList();
     }
 

@@ -40,9 +40,9 @@ final class Takeovers {
      *
      * @param announced whether the other members know this one
      */
-    void run(Member self, boolean announced, Roster roster, Removal removal) {
+    void run(Member self, boolean announced, MembershipSnapshot roster, Removal removal) {
         failures.keySet().retainAll(roster.members().stream().map(Member::id).toList());
-        for (Roster.Entry entry : roster.entries()) {
+        for (MembershipSnapshot.Entry entry : roster.entries()) {
             Failure last = failures.get(entry.member().id());
             if (isDue(entry, self, announced, roster)
                     && (last == null || times.hasPassed(last.backoff, last.atNanos))) {
@@ -70,8 +70,13 @@ final class Takeovers {
         }
     }
 
-    private boolean isDue(Roster.Entry entry, Member self, boolean announced, Roster roster) {
-        if (entry.state() == Roster.State.SELF || entry.state() == Roster.State.LEAVING) {
+    private boolean isDue(
+            MembershipSnapshot.Entry entry,
+            Member self,
+            boolean announced,
+            MembershipSnapshot roster) {
+        if (entry.state() == MembershipSnapshot.State.SELF
+                || entry.state() == MembershipSnapshot.State.LEAVING) {
             return false;
         }
         Member member = entry.member();
@@ -92,7 +97,7 @@ final class Takeovers {
     }
 
     /** Members step in one after another, so that usually only one does the work. */
-    private Duration turn(Member self, Roster roster) {
+    private Duration turn(Member self, MembershipSnapshot roster) {
         long before =
                 roster.active().stream()
                         .takeWhile(member -> !member.equals(self))

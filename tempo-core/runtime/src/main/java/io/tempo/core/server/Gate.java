@@ -18,7 +18,7 @@ import io.tempo.core.auth.AuthenticationException;
 import io.tempo.core.auth.Authenticator;
 import io.tempo.core.auth.Identity;
 import io.tempo.core.auth.InternalToken;
-import io.tempo.core.tasks.Warnings;
+import io.tempo.core.tasks.RateLimitedLogger;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,7 +56,7 @@ public final class Gate implements DecoratingHttpServiceFunction {
             InternalToken internalToken,
             boolean protectMetrics) {}
 
-    private final Warnings warnings = new Warnings(Gate.class);
+    private final RateLimitedLogger warnings = new RateLimitedLogger(Gate.class);
     private final Rules rules;
     private final RequestOrigins origins;
     private final MeterRegistry metrics;

@@ -7,7 +7,7 @@ import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.parquet.ParquetFile;
 import io.tempo.core.parquet.RangeReader;
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.parquet.schema.Leaf;
 import io.tempo.core.parquet.schema.ParquetSchema;
 
@@ -153,22 +153,22 @@ public final class BlockReader {
 
     /** A row group as columns, none of which is read yet; for one thread. */
     public TraceTable table(int rowGroup) {
-        return table(rowGroup, ReadGate.OPEN);
+        return table(rowGroup, ReadThrottle.OPEN);
     }
 
     /** Likewise; its requests to object storage pass a gate. */
-    public TraceTable table(int rowGroup, ReadGate gate) {
+    public TraceTable table(int rowGroup, ReadThrottle gate) {
         return table(rowGroup, 0, file.rows(rowGroup), gate);
     }
 
     /** Likewise of the rows from one to before another; only their pages are read. */
-    public TraceTable table(int rowGroup, int fromRow, int toRow, ReadGate gate) {
+    public TraceTable table(int rowGroup, int fromRow, int toRow, ReadThrottle gate) {
         Objects.checkFromToIndex(fromRow, toRow, file.rows(rowGroup));
         return new BlockTraceTable(range(file.share(gate), rowGroup, fromRow, toRow));
     }
 
     /** The traces of a {@link RowCopy} of some of its rows; for one thread. */
-    public TraceTable table(ParquetFile copy, ReadGate gate) {
+    public TraceTable table(ParquetFile copy, ReadThrottle gate) {
         return new BlockTraceTable(range(copy.share(gate), 0, 0, copy.rows(0)));
     }
 
@@ -178,11 +178,11 @@ public final class BlockReader {
      * @throws IOException naming the block and the object or column that is damaged
      */
     public SpanColumns findTrace(TraceId id) throws IOException {
-        return findTrace(id, ReadGate.OPEN);
+        return findTrace(id, ReadThrottle.OPEN);
     }
 
     /** Likewise; the trace's columns pass a gate. */
-    public SpanColumns findTrace(TraceId id, ReadGate gate) throws IOException {
+    public SpanColumns findTrace(TraceId id, ReadThrottle gate) throws IOException {
         TraceLocator.Row row = rowOf(id);
         return row == null ? null : SpanAssembler.read(range(row, gate));
     }
@@ -193,12 +193,12 @@ public final class BlockReader {
      *
      * @throws IOException as {@link #findTrace}
      */
-    public SpanColumns findBareTrace(TraceId id, ReadGate gate) throws IOException {
+    public SpanColumns findBareTrace(TraceId id, ReadThrottle gate) throws IOException {
         TraceLocator.Row row = rowOf(id);
         return row == null ? null : BareSpanAssembler.read(range(row, gate));
     }
 
-    private RowRange range(TraceLocator.Row row, ReadGate gate) {
+    private RowRange range(TraceLocator.Row row, ReadThrottle gate) {
         return range(file.share(gate), row.rowGroup(), row.row(), row.row() + 1);
     }
 
@@ -222,12 +222,12 @@ public final class BlockReader {
     }
 
     /** The given traces that the block has, as a table for each row group. Reads only ids. */
-    public List<TraceTable> tables(TraceIds ids, ReadGate gate) throws IOException {
+    public List<TraceTable> tables(TraceIds ids, ReadThrottle gate) throws IOException {
         return locator.rows(ids, gate).stream().<TraceTable>map(BlockTraceTable::new).toList();
     }
 
     /** Everything that is stored of those of some traces that the block has, by row group. */
-    public List<SpanColumns> findTraces(TraceIds ids, ReadGate gate) throws IOException {
+    public List<SpanColumns> findTraces(TraceIds ids, ReadThrottle gate) throws IOException {
         List<SpanColumns> found = new ArrayList<>();
         for (RowRange rows : locator.rows(ids, gate)) {
             found.add(SpanAssembler.read(rows));

@@ -2,7 +2,7 @@ package io.tempo.core.block;
 
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.parquet.RangeReader;
-import io.tempo.core.tasks.Warnings;
+import io.tempo.core.tasks.RateLimitedLogger;
 
 import java.io.Closeable;
 import java.io.EOFException;
@@ -28,7 +28,7 @@ public final class SpooledSource implements BlockSource, Closeable {
     /** Enough for two row groups of the default size. */
     private static final int SLOTS = 48;
 
-    private static final Warnings WARNINGS = new Warnings(SpooledSource.class);
+    private static final RateLimitedLogger WARNINGS = new RateLimitedLogger(SpooledSource.class);
 
     private final BlockSource source;
     private final Runnable beforeRead;

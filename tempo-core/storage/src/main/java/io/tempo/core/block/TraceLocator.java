@@ -6,7 +6,7 @@ import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ColumnBounds;
 import io.tempo.core.parquet.ColumnCache.Kind;
 import io.tempo.core.parquet.ParquetFile;
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.parquet.ReadThrottle;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -83,7 +83,7 @@ final class TraceLocator {
     }
 
     /** The rows of those of some traces that the file has, by row group. */
-    List<RowRange> rows(TraceIds wanted, ReadGate gate) throws IOException {
+    List<RowRange> rows(TraceIds wanted, ReadThrottle gate) throws IOException {
         List<RowRange> found = new ArrayList<>();
         for (int next = 0; next < wanted.size() && file.rowGroupCount() > 0; ) {
             TraceId first = wanted.get(next);
@@ -241,10 +241,10 @@ final class TraceLocator {
     }
 
     private RowRange range(int rowGroup, int fromRow, int toRow) {
-        return range(rowGroup, fromRow, toRow, ReadGate.OPEN);
+        return range(rowGroup, fromRow, toRow, ReadThrottle.OPEN);
     }
 
-    private RowRange range(int rowGroup, int fromRow, int toRow, ReadGate gate) {
+    private RowRange range(int rowGroup, int fromRow, int toRow, ReadThrottle gate) {
         return new RowRange(
                 schema,
                 file.share(gate),

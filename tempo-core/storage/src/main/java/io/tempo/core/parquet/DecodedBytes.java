@@ -7,20 +7,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Tells a {@link ReadGate} how much heap the pages take that a view of a file decodes. A chunk that
- * is decoded again replaces its earlier form, so only its largest one counts. For the gate's
+ * Tells a {@link ReadThrottle} how much heap the pages take that a view of a file decodes. A chunk
+ * that is decoded again replaces its earlier form, so only its largest one counts. For the gate's
  * thread.
  */
 final class DecodedBytes {
 
     private static final int LEVEL_BYTES = 2;
 
-    private final ReadGate gate;
+    private final ReadThrottle gate;
 
     /** By the offset of the chunk; negated for its dictionary. */
     private final Map<Long, Long> counted = new HashMap<>();
 
-    DecodedBytes(ReadGate gate) {
+    DecodedBytes(ReadThrottle gate) {
         this.gate = gate;
     }
 
@@ -47,7 +47,7 @@ final class DecodedBytes {
 
     private void count(long key, long bytes) {
         // Views without a gate may be shared among threads.
-        if (!gate.equals(ReadGate.OPEN)) {
+        if (!gate.equals(ReadThrottle.OPEN)) {
             long more = Math.max(0, bytes - counted.getOrDefault(key, 0L));
             counted.merge(key, more, Long::sum);
             gate.beforeDecode(more);

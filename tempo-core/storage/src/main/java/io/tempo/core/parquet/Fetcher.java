@@ -52,7 +52,7 @@ final class Fetcher {
     }
 
     private final RangeReader reader;
-    private final ReadGate gate;
+    private final ReadThrottle gate;
     private final List<Slice> held = new CopyOnWriteArrayList<>();
     private final LongAdder bytesRead = new LongAdder();
     private final ConcurrentHashMap<ChunkMeta, List<Slice>> ahead = new ConcurrentHashMap<>();
@@ -63,7 +63,7 @@ final class Fetcher {
     /** The most bytes that were read from a local file at a time. */
     private final AtomicLong largestRead = new AtomicLong();
 
-    Fetcher(RangeReader reader, ReadGate gate) {
+    Fetcher(RangeReader reader, ReadThrottle gate) {
         this.reader = reader;
         this.gate = gate;
     }

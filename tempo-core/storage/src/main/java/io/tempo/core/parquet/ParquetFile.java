@@ -43,7 +43,7 @@ public final class ParquetFile {
     private final ConcurrentHashMap<ChunkMeta, ChunkDecoder.Dictionary> dictionaries =
             new ConcurrentHashMap<>();
 
-    private ParquetFile(Footer footer, KeptParts kept, RangeReader reader, ReadGate gate) {
+    private ParquetFile(Footer footer, KeptParts kept, RangeReader reader, ReadThrottle gate) {
         this.footer = footer;
         this.kept = kept;
         this.indexes = new PageIndexes(footer, kept);
@@ -68,7 +68,7 @@ public final class ParquetFile {
         KeptParts kept = new KeptParts(cache, owner);
         RangeReader reader = WholeFileReader.of(source, kept);
         Footer footer = Footer.read(reader, footerSizeHint, cache::schema);
-        ParquetFile file = new ParquetFile(footer, kept, reader, ReadGate.OPEN);
+        ParquetFile file = new ParquetFile(footer, kept, reader, ReadThrottle.OPEN);
         file.fetcher.count(footer.size());
         return file;
     }
@@ -78,11 +78,11 @@ public final class ParquetFile {
      * bytes read ahead and a count of bytes read of its own. Costs nothing.
      */
     public ParquetFile share() {
-        return share(ReadGate.OPEN);
+        return share(ReadThrottle.OPEN);
     }
 
     /** Likewise, for one thread, whose requests to object storage pass a gate. */
-    public ParquetFile share(ReadGate gate) {
+    public ParquetFile share(ReadThrottle gate) {
         return new ParquetFile(footer, kept, fetcher.reader(), gate);
     }
 

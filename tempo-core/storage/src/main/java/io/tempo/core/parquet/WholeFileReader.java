@@ -46,11 +46,11 @@ final class WholeFileReader implements RangeReader {
         if (offset < 0 || length < 0 || offset > size() - length) {
             return file.read(offset, length); // the reader throws, naming the object
         }
-        return content(ReadGate.OPEN).slice((int) offset, length);
+        return content(ReadThrottle.OPEN).slice((int) offset, length);
     }
 
     /** All of the file; the gate is passed only if it is not cached. */
-    ByteBuffer content(ReadGate gate) throws IOException {
+    ByteBuffer content(ReadThrottle gate) throws IOException {
         ByteBuffer content = kept.get(Kind.FILE, 0, ByteBuffer.class);
         if (content == null) {
             gate.beforeRead(size());

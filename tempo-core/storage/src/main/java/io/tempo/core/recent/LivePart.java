@@ -43,7 +43,7 @@ public non-sealed interface LivePart extends RecentPart {
     }
 
     /** Its spans in pieces, of which only the last one differs from those of later views. */
-    List<LivePiece> pieces();
+    List<SegmentSlice> pieces();
 
     /**
      * As {@link #pieces()}, for a query that opens a new view for each job. While spans arrive,
@@ -54,7 +54,7 @@ public non-sealed interface LivePart extends RecentPart {
      * @param queryStartNanos the query needs the spans that were acknowledged before this time
      * @param completeNanos this view has all spans that were acknowledged before this time
      */
-    default List<LivePiece> pieces(long queryStartNanos, long completeNanos) {
+    default List<SegmentSlice> pieces(long queryStartNanos, long completeNanos) {
         return pieces();
     }
 

@@ -6,7 +6,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.parquet.ParquetFile;
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
@@ -76,7 +76,8 @@ record BlockFragmentSource(BlockStore store, BlockMeta meta) implements Fragment
     }
 
     @Override
-    public Optional<List<TraceTable>> fragments(TraceIds ids, ReadGate gate) throws IOException {
+    public Optional<List<TraceTable>> fragments(TraceIds ids, ReadThrottle gate)
+            throws IOException {
         return Optional.of(store.open(meta).tables(ids, gate));
     }
 }

@@ -4,7 +4,7 @@ import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.PossibleDuplicate;
 
@@ -206,7 +206,7 @@ public final class DuplicateSpans {
             for (TraceBatches.Share share : shares) {
                 if (comparesLargeTraces && share.traces().contains(trace)) {
                     List<TraceTable> fragment =
-                            share.source().fragments(id, ReadGate.OPEN).orElseThrow();
+                            share.source().fragments(id, ReadThrottle.OPEN).orElseThrow();
                     visit(new JoinedTable(fragment), 0);
                 }
             }

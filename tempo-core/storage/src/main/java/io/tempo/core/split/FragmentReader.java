@@ -3,7 +3,7 @@ package io.tempo.core.split;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.parquet.ReadThrottle;
 
 import java.io.IOException;
 import java.util.List;
@@ -20,14 +20,14 @@ public interface FragmentReader {
      *
      * @return empty if the fragments are too large to be read at once
      */
-    Optional<List<TraceTable>> fragments(TraceIds ids, ReadGate gate) throws IOException;
+    Optional<List<TraceTable>> fragments(TraceIds ids, ReadThrottle gate) throws IOException;
 
     /**
      * Does the first half of {@link #fragments}, which waits for object storage. Many sources fetch
      * at the same time, on threads that ingest uses too, so an implementation should leave
      * computing to {@link Fetched#decode}.
      */
-    default Fetched fetch(TraceIds ids, ReadGate gate) throws IOException {
+    default Fetched fetch(TraceIds ids, ReadThrottle gate) throws IOException {
         Optional<List<TraceTable>> fragments = fragments(ids, gate);
         return () -> fragments;
     }

@@ -1,6 +1,6 @@
 package io.tempo.core.split;
 
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.storage.Concurrently;
 
 import java.io.IOException;
@@ -8,13 +8,13 @@ import java.util.List;
 
 /**
  * Lets the fragments of a batch be read from object storage in parallel, although the job's {@link
- * ReadGate} is for one thread. The job's gate sees a whole {@linkplain #round round} of parallel
- * reads as one wait, during which the reads take turns to reserve their bytes.
+ * ReadThrottle} is for one thread. The job's gate sees a whole {@linkplain #round round} of
+ * parallel reads as one wait, during which the reads take turns to reserve their bytes.
  */
-final class FragmentReads implements ReadGate {
+final class FragmentReads implements ReadThrottle {
     private static final int CONCURRENT_FRAGMENTS = 32;
 
-    private final ReadGate gate;
+    private final ReadThrottle gate;
     private volatile boolean isInRound;
 
     /**
@@ -23,7 +23,7 @@ final class FragmentReads implements ReadGate {
      */
     private RuntimeException refusal;
 
-    FragmentReads(ReadGate gate) {
+    FragmentReads(ReadThrottle gate) {
         this.gate = gate;
     }
 

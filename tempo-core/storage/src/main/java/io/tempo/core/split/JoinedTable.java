@@ -20,7 +20,7 @@ import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.model.ValueType;
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.parquet.ReadThrottle;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -82,7 +82,7 @@ public final class JoinedTable implements TraceTable {
 
     /** Joins tables whose traces ascend by id. Reads only the ids. */
     public JoinedTable(List<TraceTable> fragments) {
-        this(fragments, new FragmentReads(ReadGate.OPEN));
+        this(fragments, new FragmentReads(ReadThrottle.OPEN));
     }
 
     JoinedTable(List<TraceTable> fragments, FragmentReads reads) {

@@ -3,7 +3,7 @@ package io.tempo.core.split;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPart;
 
@@ -37,12 +37,13 @@ record LiveFragmentSource(LivePart part) implements FragmentSource {
     }
 
     @Override
-    public Fetched fetch(TraceIds ids, ReadGate gate) {
+    public Fetched fetch(TraceIds ids, ReadThrottle gate) {
         return () -> fragments(ids, gate);
     }
 
     @Override
-    public Optional<List<TraceTable>> fragments(TraceIds ids, ReadGate gate) throws IOException {
+    public Optional<List<TraceTable>> fragments(TraceIds ids, ReadThrottle gate)
+            throws IOException {
         RecentPart now = part.readable();
         if (!(now instanceof LivePart live)) {
             return FragmentSource.of(now).fragments(ids, gate);

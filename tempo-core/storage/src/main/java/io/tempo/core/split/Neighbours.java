@@ -3,7 +3,7 @@ package io.tempo.core.split;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
@@ -80,7 +80,7 @@ public final class Neighbours {
                 Stream.concat(Stream.of(block), neighbours.stream())
                         .map(meta -> FragmentSource.of(store, meta))
                         .toList();
-        return SplitFinder.find(sources, 1, maxFragments, ReadGate.OPEN, () -> false)
+        return SplitFinder.find(sources, 1, maxFragments, ReadThrottle.OPEN, () -> false)
                 .bySource()
                 .getFirst();
     }

@@ -5,7 +5,7 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.storage.Concurrently;
 
 import java.io.IOException;
@@ -65,7 +65,7 @@ public final class SplitFinder {
     private final List<SourceCursor> cursors = new ArrayList<>();
     private final HashRange range;
     private final long maxFragments;
-    private final ReadGate gate;
+    private final ReadThrottle gate;
     private final BooleanSupplier cancelled;
     private final List<Exception> failures = new CopyOnWriteArrayList<>();
     private long fragments;
@@ -174,7 +174,7 @@ public final class SplitFinder {
     }
 
     private SplitFinder(
-            HashRange range, long maxFragments, ReadGate gate, BooleanSupplier cancelled) {
+            HashRange range, long maxFragments, ReadThrottle gate, BooleanSupplier cancelled) {
         this.range = range;
         this.maxFragments = maxFragments;
         this.gate = gate;
@@ -194,7 +194,7 @@ public final class SplitFinder {
             List<FragmentSource> sources,
             int targets,
             long maxFragments,
-            ReadGate gate,
+            ReadThrottle gate,
             BooleanSupplier cancelled)
             throws IOException {
         return find(sources, targets, HashRange.ALL, maxFragments, gate, cancelled);
@@ -206,7 +206,7 @@ public final class SplitFinder {
             int targets,
             HashRange range,
             long maxFragments,
-            ReadGate gate,
+            ReadThrottle gate,
             BooleanSupplier cancelled)
             throws IOException {
         SplitFinder finder = new SplitFinder(range, maxFragments, gate, cancelled);

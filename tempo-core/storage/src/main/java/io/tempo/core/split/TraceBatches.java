@@ -3,7 +3,7 @@ package io.tempo.core.split;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.parquet.ReadThrottle;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -46,8 +46,8 @@ public final class TraceBatches {
          * Called before each batch, when the previous batch is no longer in use. Returns the gate
          * for the reads of the next batch.
          */
-        default ReadGate nextBatch() {
-            return ReadGate.OPEN;
+        default ReadThrottle nextBatch() {
+            return ReadThrottle.OPEN;
         }
 
         /** Chooses traces by their ids and times, before any spans are read. */

@@ -8,7 +8,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.TraceEncoder;
 import io.tempo.core.parquet.ParquetFile;
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.testing.GoldenTraces;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.Traces;
@@ -73,7 +73,7 @@ class BlockReaderTest {
         int links = 0;
         for (int trace = 0; trace < table.traceCount(); trace++) {
             SpanColumns whole = reader.findTrace(table.traceId(trace));
-            SpanColumns bare = reader.findBareTrace(table.traceId(trace), ReadGate.OPEN);
+            SpanColumns bare = reader.findBareTrace(table.traceId(trace), ReadThrottle.OPEN);
             assertThat(outline(bare)).isEqualTo(outline(whole));
             assertThat(bare.spanAttributes.start()[bare.spanCount]).isZero();
             events += bare.spanEventStart[bare.spanCount];
@@ -81,14 +81,14 @@ class BlockReaderTest {
         }
         assertThat(events).isPositive();
         assertThat(links).isPositive();
-        assertThat(reader.findBareTrace(new TraceId(-1, -1), ReadGate.OPEN)).isNull();
+        assertThat(reader.findBareTrace(new TraceId(-1, -1), ReadThrottle.OPEN)).isNull();
     }
 
     @Test
     void pagesOfALocalFileAreReservedBeforeTheyAreRead() throws IOException {
         AtomicLong reserved = new AtomicLong();
-        ReadGate gate =
-                new ReadGate() {
+        ReadThrottle gate =
+                new ReadThrottle() {
                     @Override
                     public void beforeRead(long bytes) {
                         throw new AssertionError("a local read must keep its processor");

@@ -11,7 +11,7 @@ import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.testing.GoldenTraces;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.TableContents;
@@ -169,7 +169,7 @@ class DamagedBlockTest {
             TraceId id = new TraceId(0, trace);
             assertThat(reader.findTrace(id) != null).as("%s", id).isEqualTo(trace % 2 == 0);
             TraceIds wanted = TraceIds.ofSorted(new long[] {0, trace});
-            assertThat(reader.findTraces(wanted, ReadGate.OPEN))
+            assertThat(reader.findTraces(wanted, ReadThrottle.OPEN))
                     .as("%s", id)
                     .hasSize(1 - trace % 2);
         }

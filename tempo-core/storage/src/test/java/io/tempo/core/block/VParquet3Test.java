@@ -21,7 +21,7 @@ import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.LeafData;
 import io.tempo.core.parquet.ParquetWriter;
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.parquet.WrittenFile;
 import io.tempo.core.split.JoinedTable;
 import io.tempo.core.testing.GoldenTraces;
@@ -88,7 +88,7 @@ class VParquet3Test {
                                 .setDroppedAttributesCount(1)
                                 .build());
         assertThat(span.getLinksList()).containsExactly(link());
-        assertThat(BlockReaderTest.outline(reader.findBareTrace(FIRST, ReadGate.OPEN)))
+        assertThat(BlockReaderTest.outline(reader.findBareTrace(FIRST, ReadThrottle.OPEN)))
                 .isEqualTo(BlockReaderTest.outline(columns));
     }
 

@@ -3,7 +3,7 @@ package io.tempo.core.split;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.parquet.ReadThrottle;
 
 import org.junit.jupiter.api.Test;
 
@@ -18,7 +18,7 @@ final class PartReadsTest {
         AtomicInteger requests = new AtomicInteger();
         FragmentReads reads =
                 new FragmentReads(
-                        new ReadGate() {
+                        new ReadThrottle() {
                             @Override
                             public void beforeRead(long bytes) {
                                 if (bytes > 0 && requests.incrementAndGet() == 1) {

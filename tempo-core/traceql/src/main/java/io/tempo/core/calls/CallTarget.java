@@ -1,6 +1,6 @@
 package io.tempo.core.calls;
 
-import io.tempo.core.names.Masks;
+import io.tempo.core.names.MessageNormalizer;
 
 import java.util.List;
 import java.util.Locale;
@@ -37,7 +37,7 @@ public record CallTarget(Kind kind, String name, String rpcService) {
      */
     public static String unanswered(List<String> names) {
         return "span:callTarget =~ "
-                + Masks.literal(
+                + MessageNormalizer.literal(
                         names.stream()
                                 .map(
                                         name ->

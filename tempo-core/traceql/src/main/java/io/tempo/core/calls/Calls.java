@@ -13,7 +13,7 @@ import io.tempo.core.model.Conventions;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.names.Dependencies;
 import io.tempo.core.names.NameList;
-import io.tempo.core.names.Services;
+import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.traceql.SpanKind;
 
 import java.util.List;
@@ -41,7 +41,7 @@ public final class Calls {
     public static final List<TableColumn> COLUMNS =
             Stream.of(
                             List.of(NumberField.SPAN_KIND, StringField.SPAN_OUTCOME),
-                            Services.COLUMNS,
+                            ServiceNamer.COLUMNS,
                             Dependencies.COLUMNS,
                             Conventions.RPC_SERVICE.stream()
                                     .map(
@@ -107,7 +107,7 @@ public final class Calls {
 
     private static boolean[] entriesOf(TraceTable table, int[] parents) {
         boolean[] entries = new boolean[parents.length];
-        Services services = new Services(table);
+        ServiceNamer services = new ServiceNamer(table);
         long[] kinds = table.numbers(NumberField.SPAN_KIND);
         for (int span = 0; span < parents.length; span++) {
             int own = services.idOf(span);

@@ -58,7 +58,7 @@ final class Cause {
 
     private Outcome outcome = Outcome.NO_ERRORS;
     private int cause = NONE;
-    private Verdict.Reach reach = Verdict.Reach.OTHER;
+    private ErrorAnalysis.Reach reach = ErrorAnalysis.Reach.OTHER;
 
     /** How the errors travelled up the trace; null if no span has failed. */
     private final ErrorPropagation propagation;
@@ -109,7 +109,7 @@ final class Cause {
      * Returns how far up the trace the error that failed the request was passed: to the topmost
      * span, to the consumer of a message, or to neither.
      */
-    Verdict.Reach reach() {
+    ErrorAnalysis.Reach reach() {
         return reach;
     }
 
@@ -299,7 +299,7 @@ final class Cause {
         blame(entry, verdict, mayHaveHandled);
         if (admitted) {
             boolean isTop = tree.parent(span) == NONE && !tree.is(span, SpanKind.CONSUMER);
-            reach = isTop ? Verdict.Reach.TOP : Verdict.Reach.CONSUMER;
+            reach = isTop ? ErrorAnalysis.Reach.TOP : ErrorAnalysis.Reach.CONSUMER;
         }
     }
 

@@ -5,8 +5,8 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.names.Operations;
-import io.tempo.core.names.Services;
+import io.tempo.core.names.OperationNamer;
+import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.tempopb.TraceRequest;
 
@@ -33,8 +33,8 @@ public final class DetailsReader {
                     StringField.SPAN_TRACE_STATE,
                     new TableColumn.AttributeKeys(AttributeScope.SPAN),
                     new TableColumn.AttributeKeys(AttributeScope.EVENT),
-                    Services.COLUMNS.getFirst(),
-                    Services.COLUMNS.getLast());
+                    ServiceNamer.COLUMNS.getFirst(),
+                    ServiceNamer.COLUMNS.getLast());
 
     static final int MAX_ERRORS_SHOWN = 10;
     private static final int MAX_ERRORS_GROUPED = 50;
@@ -66,7 +66,7 @@ public final class DetailsReader {
         Cause cause = new Cause(tree, texts);
         shown =
                 hint == DetailsHint.CAUSE
-                        ? Services.shortener(
+                        ? ServiceNamer.shortener(
                                 Arrays.stream(tree.spans()).mapToObj(texts::service).toList())
                         : UnaryOperator.identity();
         Map<TraceCause, TraceCause> others = new LinkedHashMap<>();
@@ -107,7 +107,7 @@ public final class DetailsReader {
         }
         TraceRequest request =
                 TraceRequest.newBuilder()
-                        .setServiceName(Services.nameIn(texts.service(first)))
+                        .setServiceName(ServiceNamer.nameIn(texts.service(first)))
                         .setName("logged exception without its span")
                         .setBackground(true)
                         .build();
@@ -171,7 +171,7 @@ public final class DetailsReader {
         int awaited = cause.awaitedBy(span);
         if (awaited != SpanTree.NONE) {
             error.setWaitingFor(
-                    (Services.nameIn(texts.service(awaited)) + " " + texts.operation(awaited))
+                    (ServiceNamer.nameIn(texts.service(awaited)) + " " + texts.operation(awaited))
                             .strip());
         }
         if (hint == DetailsHint.ERRORS) {
@@ -197,13 +197,13 @@ public final class DetailsReader {
         if (!tree.hasRoot()) {
             request.setServiceName(service(top)).setName(texts.operation(top));
         } else {
-            request.setRootService(unless(Services.nameIn(texts.service(top)), service(top)))
+            request.setRootService(unless(ServiceNamer.nameIn(texts.service(top)), service(top)))
                     .setRootOperation(unless(texts.name(top), texts.operation(top)));
         }
-        if (hint == DetailsHint.CAUSE && Services.hasNamespace(texts.service(top))) {
+        if (hint == DetailsHint.CAUSE && ServiceNamer.hasNamespace(texts.service(top))) {
             request.setFullService(texts.service(top));
         }
-        if (hint == DetailsHint.CAUSE && Operations.isOnlyMethod(texts.operation(top))) {
+        if (hint == DetailsHint.CAUSE && OperationNamer.isOnlyMethod(texts.operation(top))) {
             request.setPath(SpanError.cut(texts.path(top)));
         }
         int named = RequestName.spanBelowRoot(tree, texts);

@@ -3,7 +3,7 @@ package io.tempo.core.cause;
 import com.google.common.hash.Hashing;
 
 import io.tempo.core.names.Dependencies;
-import io.tempo.core.names.Masks;
+import io.tempo.core.names.MessageNormalizer;
 import io.tempo.core.tempopb.TraceCause;
 
 import java.nio.charset.StandardCharsets;
@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 /**
  * The fields by which errors are grouped: errors with equal keys count as the same error.
  *
- * @param service the full name, as {@link io.tempo.core.names.Services} has it
+ * @param service the full name, as {@link io.tempo.core.names.ServiceNamer} has it
  * @param message the message with placeholders for ids and numbers; "" if the span has only a code,
  *     or is a time-out, whose wording depends on whether the caller or the callee noticed it first
  */
@@ -50,7 +50,7 @@ public record ErrorKey(
                 .setMessage(
                         error.getMessageField().isEmpty()
                                 ? ""
-                                : Masks.ofMessage(error.getMessage()))
+                                : MessageNormalizer.ofMessage(error.getMessage()))
                 .clearSpanID()
                 .clearStartTimeUnixNano()
                 .clearEndTimeUnixNano();
@@ -58,7 +58,7 @@ public record ErrorKey(
 
     /**
      * The key of an error whose message already has placeholders for ids and numbers, as in a
-     * {@link Verdict.Origin}.
+     * {@link ErrorAnalysis.Origin}.
      */
     public static ErrorKey ofMasked(TraceCause error) {
         if (error.getLacksRoute()) {
@@ -84,8 +84,8 @@ public record ErrorKey(
     /** The TraceQL condition for a masked message, in the field from which it was read. */
     public static String messageCondition(String field, String masked) {
         return field.equals(RootCause.FIELD)
-                ? Masks.containing(field, masked)
-                : Masks.condition(field, masked);
+                ? MessageNormalizer.containing(field, masked)
+                : MessageNormalizer.condition(field, masked);
     }
 
     public ErrorKey withOtherMessages() {

@@ -1,6 +1,6 @@
 package io.tempo.core.cause;
 
-import io.tempo.core.names.Operations;
+import io.tempo.core.names.OperationNamer;
 import io.tempo.core.traceql.SpanKind;
 
 import java.util.Arrays;
@@ -22,10 +22,10 @@ final class RequestName {
      */
     static int spanBelowRoot(SpanTree tree, SpanTexts texts) {
         int span = tree.roots()[0];
-        if (!Operations.isOnlyMethod(texts.name(span))) {
+        if (!OperationNamer.isOnlyMethod(texts.name(span))) {
             return SpanTree.NONE;
         }
-        boolean hasRoute = !Operations.isOnlyMethod(texts.operation(span));
+        boolean hasRoute = !OperationNamer.isOnlyMethod(texts.operation(span));
         IntPredicate isEntry = one -> tree.is(one, SpanKind.SERVER) || texts.answersInBody(one);
         do {
             int[] working =
@@ -38,7 +38,7 @@ final class RequestName {
                 return SpanTree.NONE;
             }
             span = working[0];
-        } while (!isEntry.test(span) || Operations.isOnlyMethod(texts.operation(span)));
+        } while (!isEntry.test(span) || OperationNamer.isOnlyMethod(texts.operation(span)));
         return span;
     }
 }

@@ -7,8 +7,8 @@ import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.model.Conventions;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.names.Dependencies;
-import io.tempo.core.names.Masks;
-import io.tempo.core.names.Operations;
+import io.tempo.core.names.MessageNormalizer;
+import io.tempo.core.names.OperationNamer;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.traceql.SpanKind;
 
@@ -364,12 +364,12 @@ final class SpanError {
         if (!isNotFound() && !code.equals("405")) {
             // Rate limits and checks of credentials often run before routing, and their refusals
             // can be an outage.
-            return Operations.isOnlyMethod(operation)
+            return OperationNamer.isOnlyMethod(operation)
                     && (isLogged || !hasText())
                     && !code.matches("401|408|429");
         }
         String path = texts.path(span);
-        return Operations.isOnlyMethod(operation)
+        return OperationNamer.isOnlyMethod(operation)
                 || NO_ROUTE.matcher(operation.substring(operation.indexOf(' ') + 1)).matches()
                 || (!texts.ofSpan(span, Conventions.ROUTE).isPresent()
                         && !path.isEmpty()
@@ -409,7 +409,8 @@ final class SpanError {
         cause.ifPresent(
                 root -> error.setExceptionType(cut(root.type())).setMessage(cut(root.message())));
         String hasCause =
-                cause.map(root -> Masks.containing(RootCause.FIELD, root.type())).orElse("");
+                cause.map(root -> MessageNormalizer.containing(RootCause.FIELD, root.type()))
+                        .orElse("");
         if (withFilter) {
             error.setMessageField(cause.isPresent() ? RootCause.FIELD : message.field())
                     .setFilter(
@@ -485,6 +486,6 @@ final class SpanError {
     }
 
     static String cut(String text) {
-        return Masks.cut(text, MAX_MESSAGE_LENGTH);
+        return MessageNormalizer.cut(text, MAX_MESSAGE_LENGTH);
     }
 }

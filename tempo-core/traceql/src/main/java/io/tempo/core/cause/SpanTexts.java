@@ -12,8 +12,8 @@ import io.tempo.core.model.TraceState;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.names.Dependencies;
 import io.tempo.core.names.NameList;
-import io.tempo.core.names.Operations;
-import io.tempo.core.names.Services;
+import io.tempo.core.names.OperationNamer;
+import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.Scope;
@@ -88,8 +88,8 @@ final class SpanTexts {
     private final TraceTable table;
     private Texts names;
     private Background background;
-    private Services services;
-    private Operations operations;
+    private ServiceNamer services;
+    private OperationNamer operations;
     private Dependencies dependencies;
     private boolean hasReadAhead;
     private List<String> reasonKeys;
@@ -185,7 +185,7 @@ final class SpanTexts {
 
     String operation(int span) {
         if (operations == null) {
-            operations = Operations.of(table);
+            operations = OperationNamer.of(table);
         }
         return operations.of(span);
     }
@@ -193,7 +193,7 @@ final class SpanTexts {
     /** The full name of a span's service, with its namespace. */
     String service(int span) {
         if (services == null) {
-            services = new Services(table);
+            services = new ServiceNamer(table);
         }
         return services.of(span);
     }

@@ -16,13 +16,13 @@ import java.util.Set;
 
 /**
  * Finds where the errors of a trace began, and whether they failed its request; the result is a
- * {@link Verdict}. It reads one table of spans, which may hold only some spans of each trace. Not
- * thread-safe.
+ * {@link ErrorAnalysis}. It reads one table of spans, which may hold only some spans of each trace.
+ * Not thread-safe.
  */
 public final class Verdicts {
     /**
-     * The most errors that one {@link Verdict} lists. Further errors of the trace are taken to be
-     * repetitions.
+     * The most errors that one {@link ErrorAnalysis} lists. Further errors of the trace are taken
+     * to be repetitions.
      */
     private static final int MAX_ORIGINS = 200;
 
@@ -34,8 +34,8 @@ public final class Verdicts {
     private final SpanTexts texts;
 
     /**
-     * Caches the {@link Verdict.Origin#type} of errors, because describing the calls that passed an
-     * error on is costly, and an outage repeats the same ones.
+     * Caches the {@link ErrorAnalysis.Origin#type} of errors, because describing the calls that
+     * passed an error on is costly, and an outage repeats the same ones.
      */
     private final Map<List<Object>, TraceCause> types = new HashMap<>();
 
@@ -50,11 +50,11 @@ public final class Verdicts {
     }
 
     /**
-     * Returns a {@link Verdict} for the root of a trace, and one for each set of siblings whose
-     * parent is missing, unless they have no error at or below them. The trace is given by its
-     * position in the table.
+     * Returns a {@link ErrorAnalysis} for the root of a trace, and one for each set of siblings
+     * whose parent is missing, unless they have no error at or below them. The trace is given by
+     * its position in the table.
      */
-    public List<Verdict> of(int trace) {
+    public List<ErrorAnalysis> of(int trace) {
         texts.readAhead();
         SpanTree forest = SpanTree.forestOf(table, trace);
         Map<Long, List<Integer>> siblings = new LinkedHashMap<>();
@@ -62,13 +62,13 @@ public final class Verdicts {
             siblings.computeIfAbsent(forest.parentId(top), _ -> new ArrayList<>()).add(top);
         }
         int first = table.traceSpanStart()[trace];
-        List<Verdict> verdicts = new ArrayList<>();
+        List<ErrorAnalysis> verdicts = new ArrayList<>();
         for (List<Integer> tops : siblings.values()) {
             SpanTree tree = forest.below(Ints.toArray(tops));
             Cause cause = new Cause(tree, texts);
             if (cause.outcomeAsRequest() != Outcome.NO_ERRORS) {
                 verdicts.add(
-                        new Verdict(
+                        new ErrorAnalysis(
                                 tops.stream().map(top -> top - first).toList(),
                                 cause.outcomeAsRequest(),
                                 cause.reach(),
@@ -84,19 +84,19 @@ public final class Verdicts {
      *
      * @param positions the positions of the carrying spans within their trace
      */
-    public List<Verdict.Origin> ofLogged(int trace, List<Integer> positions) {
+    public List<ErrorAnalysis.Origin> ofLogged(int trace, List<Integer> positions) {
         texts.readAhead();
         SpanTree forest = SpanTree.forestOf(table, trace);
         int first = table.traceSpanStart()[trace];
-        List<Verdict.Origin> origins = new ArrayList<>();
+        List<ErrorAnalysis.Origin> origins = new ArrayList<>();
         for (int span : positions) {
             TraceCause error = SpanError.of(forest, texts, first + span).toProto(true).build();
             origins.add(
-                    new Verdict.Origin(
+                    new ErrorAnalysis.Origin(
                             span,
                             ErrorKey.masked(error).build(),
                             error.getMessage(),
-                            Set.of(Verdict.Trait.TEXT)));
+                            Set.of(ErrorAnalysis.Trait.TEXT)));
         }
         return origins;
     }
@@ -117,8 +117,8 @@ public final class Verdicts {
         return span == SpanTree.NONE ? -1 : span - table.traceSpanStart()[trace];
     }
 
-    private List<Verdict.Origin> origins(SpanTree tree, Cause cause, int first) {
-        List<Verdict.Origin> origins = new ArrayList<>();
+    private List<ErrorAnalysis.Origin> origins(SpanTree tree, Cause cause, int first) {
+        List<ErrorAnalysis.Origin> origins = new ArrayList<>();
         if (cause.span() != SpanTree.NONE) {
             origins.add(origin(tree, cause, cause.span(), first));
         }
@@ -130,11 +130,11 @@ public final class Verdicts {
         return List.copyOf(origins);
     }
 
-    private Verdict.Origin origin(SpanTree tree, Cause cause, int span, int first) {
+    private ErrorAnalysis.Origin origin(SpanTree tree, Cause cause, int span, int first) {
         TraceCause error = reader.describe(tree, cause, span, false);
         SpanError own = SpanError.of(tree, texts, span);
         SpanError alone = own.withoutLog().orElse(own);
-        Set<Verdict.Trait> traits = EnumSet.allOf(Verdict.Trait.class);
+        Set<ErrorAnalysis.Trait> traits = EnumSet.allOf(ErrorAnalysis.Trait.class);
         traits.removeIf(
                 trait ->
                         !switch (trait) {
@@ -147,7 +147,7 @@ public final class Verdicts {
                             case UNANSWERED -> own.isUnansweredCall();
                             case TEXT -> own.hasText();
                         });
-        return new Verdict.Origin(
+        return new ErrorAnalysis.Origin(
                 own.span() - first, typeOf(tree, cause, span, error), error.getMessage(), traits);
     }
 

@@ -13,10 +13,10 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Counts of traces, requests, errors or spans over time, with one {@link Tally} for each {@link
- * Stratum} (a group such as the failed spans of one operation). The table's size is bounded: beyond
- * 5,000 groups of one kind, further operations are counted together. Thread-safe only as long as
- * nothing is added.
+ * Counts of traces, requests, errors or spans over time, with one {@link CountHistogram} for each
+ * {@link CountKey} (a group such as the failed spans of one operation). The table's size is
+ * bounded: beyond 5,000 groups of one kind, further operations are counted together. Thread-safe
+ * only as long as nothing is added.
  */
 public final class CountTable {
 
@@ -27,7 +27,7 @@ public final class CountTable {
     private static final int MAX_MESSAGES = 64;
 
     /**
-     * The most groups ({@link Stratum}) of each kind that are counted separately. The limit is per
+     * The most groups ({@link CountKey}) of each kind that are counted separately. The limit is per
      * kind, so that thousands of operations cannot crowd out an error.
      */
     private static final int MAX_STRATA = 5_000;
@@ -38,24 +38,24 @@ public final class CountTable {
     /** A count, in an array that may be half empty. */
     private static final int STEP_BYTES = 2 * Long.BYTES;
 
-    private final Map<Stratum, Tally> tallies = new LinkedHashMap<>();
-    private final Multiset<Stratum.Kind> kinds = HashMultiset.create();
-    private final Multiset<Stratum> messages = HashMultiset.create();
-    private final CountPlan plan;
+    private final Map<CountKey, CountHistogram> tallies = new LinkedHashMap<>();
+    private final Multiset<CountKey.Kind> kinds = HashMultiset.create();
+    private final Multiset<CountKey> messages = HashMultiset.create();
+    private final CountSpec plan;
     private final int maxStrata;
 
     /** Creates an empty table. */
-    public CountTable(CountPlan plan) {
+    public CountTable(CountSpec plan) {
         this(plan, Long.MAX_VALUE);
     }
 
     /**
      * Creates an empty table that keeps fewer groups apart if they might exceed {@code maxBytes}.
      */
-    public CountTable(CountPlan plan, long maxBytes) {
+    public CountTable(CountSpec plan, long maxBytes) {
         this.plan = plan;
         long named =
-                Stream.of(Stratum.Kind.ERROR, Stratum.Kind.ENTRY, Stratum.Kind.INNER)
+                Stream.of(CountKey.Kind.ERROR, CountKey.Kind.ENTRY, CountKey.Kind.INNER)
                         .filter(plan::counts)
                         .count();
         long each = STRATUM_BYTES + STEP_BYTES * plan.steps();
@@ -63,31 +63,31 @@ public final class CountTable {
     }
 
     /** Returns what this table counts, in which time range and in which steps. */
-    public CountPlan plan() {
+    public CountSpec plan() {
         return plan;
     }
 
     /** Returns the counts of each group of traces, requests, errors or spans. No group is empty. */
-    public Map<Stratum, Tally> tallies() {
+    public Map<CountKey, CountHistogram> tallies() {
         return Collections.unmodifiableMap(tallies);
     }
 
     /** Returns the counts of the groups of one kind, such as those of errors. */
-    public Map<Stratum, Tally> of(Stratum.Kind kind) {
+    public Map<CountKey, CountHistogram> of(CountKey.Kind kind) {
         return Maps.filterKeys(tallies(), stratum -> stratum.kind() == kind);
     }
 
     /**
      * Returns the total count of one kind, such as requests, without scaling it up for sampling.
      */
-    public long count(Stratum.Kind kind) {
-        return of(kind).values().stream().mapToLong(Tally::count).sum();
+    public long count(CountKey.Kind kind) {
+        return of(kind).values().stream().mapToLong(CountHistogram::count).sum();
     }
 
     /** Returns the number of traces in each step, scaled up for traces that were not read. */
     public double[] tracesBySteps() {
         double[] all = new double[(int) plan.steps()];
-        of(Stratum.Kind.TRACE)
+        of(CountKey.Kind.TRACE)
                 .forEach(
                         (stratum, tally) ->
                                 tally.cells()
@@ -100,7 +100,7 @@ public final class CountTable {
     }
 
     /**
-     * Adds the counts of another table, as far as this table's {@link CountPlan} covers them.
+     * Adds the counts of another table, as far as this table's {@link CountSpec} covers them.
      *
      * @param other must have the same steps as this table, or steps of one second
      */
@@ -135,31 +135,31 @@ public final class CountTable {
      * Returns the counter for a group, and creates it if needed. Beyond 5,000 groups of a kind, or
      * 64 messages of an error, this is a counter that several operations or messages share.
      */
-    public Tally tally(Stratum stratum) {
-        Tally known = tallies.get(stratum);
+    public CountHistogram tally(CountKey stratum) {
+        CountHistogram known = tallies.get(stratum);
         if (known != null) {
             return known;
         }
-        Stratum kept = stratum;
+        CountKey kept = stratum;
         int strata = kinds.count(stratum.kind());
         if (strata >= maxStrata) {
             kept = stratum.withAnyOperation(strata < 2 * maxStrata ? stratum.service() : "");
         } else if (stratum.message() != 0) {
-            Stratum any = stratum.withAnyMessage();
+            CountKey any = stratum.withAnyMessage();
             kept = messages.count(any) < MAX_MESSAGES && messages.add(any) ? stratum : any;
         }
         return tallies.computeIfAbsent(
                 kept,
                 _ -> {
                     kinds.add(stratum.kind());
-                    return new Tally();
+                    return new CountHistogram();
                 });
     }
 
     /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
         long bytes = 0;
-        for (Map.Entry<Stratum, Tally> one : tallies.entrySet()) {
+        for (Map.Entry<CountKey, CountHistogram> one : tallies.entrySet()) {
             bytes +=
                     STRATUM_BYTES
                             + one.getKey().operation().length()
@@ -168,7 +168,7 @@ public final class CountTable {
         return bytes;
     }
 
-    /** Serializes this table with its {@link CountPlan}, for storing or sending it. */
+    /** Serializes this table with its {@link CountSpec}, for storing or sending it. */
     public byte[] toBytes() {
         return CountTableCodec.encode(plan, tallies);
     }
@@ -182,8 +182,8 @@ public final class CountTable {
         CodedInputStream in = CodedInputStream.newInstance(bytes);
         CountTable countTable = new CountTable(CountTableCodec.readPlan(in));
         while (!in.isAtEnd()) {
-            Stratum stratum = CountTableCodec.readStratum(in);
-            countTable.tallies.put(stratum, Tally.read(in, countTable.plan.steps()));
+            CountKey stratum = CountTableCodec.readStratum(in);
+            countTable.tallies.put(stratum, CountHistogram.read(in, countTable.plan.steps()));
             countTable.kinds.add(stratum.kind());
         }
         return countTable;

@@ -12,19 +12,19 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Encodes and decodes a {@link CountTable}. The format is its {@link CountPlan}, followed by each
- * {@link Stratum} with its {@link Tally}.
+ * Encodes and decodes a {@link CountTable}. The format is its {@link CountSpec}, followed by each
+ * {@link CountKey} with its {@link CountHistogram}.
  */
 final class CountTableCodec {
 
     private CountTableCodec() {}
 
-    static byte[] encode(CountPlan plan, Map<Stratum, Tally> tallies) {
+    static byte[] encode(CountSpec plan, Map<CountKey, CountHistogram> tallies) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         try {
             write(plan, out);
-            for (Map.Entry<Stratum, Tally> one : tallies.entrySet()) {
+            for (Map.Entry<CountKey, CountHistogram> one : tallies.entrySet()) {
                 write(one.getKey(), out);
                 one.getValue().write(out);
             }
@@ -35,32 +35,32 @@ final class CountTableCodec {
         return bytes.toByteArray();
     }
 
-    private static void write(CountPlan plan, CodedOutputStream out) throws IOException {
+    private static void write(CountSpec plan, CodedOutputStream out) throws IOException {
         out.writeUInt64NoTag(plan.startSecond());
         out.writeUInt64NoTag(plan.endSecond());
         out.writeUInt64NoTag(plan.stepSeconds());
         out.writeUInt32NoTag(plan.kinds().size());
-        for (Stratum.Kind kind : plan.kinds()) {
+        for (CountKey.Kind kind : plan.kinds()) {
             out.writeUInt32NoTag(kind.ordinal());
         }
     }
 
-    static CountPlan readPlan(CodedInputStream in) throws IOException {
+    static CountSpec readPlan(CodedInputStream in) throws IOException {
         long start = in.readUInt64();
         long end = in.readUInt64();
         long step = in.readUInt64();
-        Set<Stratum.Kind> kinds = EnumSet.noneOf(Stratum.Kind.class);
+        Set<CountKey.Kind> kinds = EnumSet.noneOf(CountKey.Kind.class);
         for (int left = in.readUInt32(); left > 0; left--) {
-            kinds.add(read(in, Stratum.Kind.values()));
+            kinds.add(read(in, CountKey.Kind.values()));
         }
         try {
-            return new CountPlan(start, end, step, kinds);
+            return new CountSpec(start, end, step, kinds);
         } catch (IllegalArgumentException e) {
             throw new IOException("invalid census: " + e.getMessage(), e);
         }
     }
 
-    private static void write(Stratum stratum, CodedOutputStream out) throws IOException {
+    private static void write(CountKey stratum, CodedOutputStream out) throws IOException {
         out.writeUInt32NoTag(stratum.kind().ordinal());
         out.writeStringNoTag(stratum.service());
         out.writeStringNoTag(stratum.operation());
@@ -71,9 +71,9 @@ final class CountTableCodec {
         out.writeDoubleNoTag(stratum.adjustedCount());
     }
 
-    static Stratum readStratum(CodedInputStream in) throws IOException {
-        return new Stratum(
-                read(in, Stratum.Kind.values()),
+    static CountKey readStratum(CodedInputStream in) throws IOException {
+        return new CountKey(
+                read(in, CountKey.Kind.values()),
                 in.readString(),
                 in.readString(),
                 read(in, Outcome.values()),

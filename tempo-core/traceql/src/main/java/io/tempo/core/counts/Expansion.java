@@ -7,7 +7,7 @@ import java.util.Map;
  * the time of these blocks.
  *
  * @param weight the traces of the represented blocks, divided by those of the sampled block
- * @param weightsByStep how {@code weight} is divided among the steps of a {@link CountPlan}; empty
+ * @param weightsByStep how {@code weight} is divided among the steps of a {@link CountSpec}; empty
  *     if each count stays in its step
  */
 public record Expansion(double weight, Map<Integer, Double> weightsByStep) {

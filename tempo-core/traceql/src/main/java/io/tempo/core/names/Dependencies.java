@@ -228,6 +228,6 @@ public final class Dependencies {
     public static String hostCondition(String field, String host) {
         return mayHaveAddress(host) && REMOTE_ADDRESS.matcher(host).find()
                 ? field + " =~ `(" + ADDRESS + ")(:\\d+)?`"
-                : field + " = " + Masks.literal(host);
+                : field + " = " + MessageNormalizer.literal(host);
     }
 }

@@ -30,14 +30,16 @@ final class Routes {
     private Routes() {}
 
     static String nameOf(String route) {
-        String path = QUERY.matcher(Masks.cut(route, Masks.MAX_READ)).replaceFirst("?…");
+        String path =
+                QUERY.matcher(MessageNormalizer.cut(route, MessageNormalizer.MAX_READ))
+                        .replaceFirst("?…");
         String[] segments = path.split("/", -1);
         boolean isTemplate = false;
         for (String segment : segments) {
             isTemplate |= PARAMETER.matcher(segment).find();
         }
         String name = isTemplate ? ofTemplate(segments) : ofPath(route, segments);
-        return Masks.cut(name, Masks.MAX_LENGTH);
+        return MessageNormalizer.cut(name, MessageNormalizer.MAX_LENGTH);
     }
 
     private static String ofTemplate(String[] segments) {
@@ -46,7 +48,7 @@ final class Routes {
             if (!NUMBERED.matcher(segment).matches()
                     && !PARAMETER.matcher(segment).find()
                     && !VERSION.matcher(segment).matches()) {
-                segments[i] = Masks.ofName(segment);
+                segments[i] = MessageNormalizer.ofName(segment);
             }
         }
         return String.join("/", segments);
@@ -64,9 +66,10 @@ final class Routes {
                     && BEFORE_VERSION.matcher(segments[i - 1]).matches()
                     && !(isPlain && (i == 1 || i == segments.length - 1))) {
                 String version = segments[i - 1] + "/" + segments[i];
-                return Masks.ofName(route, new Masks.Part(version, version));
+                return MessageNormalizer.ofName(
+                        route, new MessageNormalizer.Part(version, version));
             }
         }
-        return Masks.ofName(route);
+        return MessageNormalizer.ofName(route);
     }
 }

@@ -172,17 +172,17 @@ public final class Statements {
         text = VALUES.matcher(text.substring(0, Math.min(text.length(), MAX_READ))).replaceAll("?");
         text = ROWS.matcher(text).replaceAll("$1");
         text = SELECTED.matcher(text).replaceAll("…");
-        return Masks.ofWords(INSERTED.matcher(text).replaceAll("…"));
+        return MessageNormalizer.ofWords(INSERTED.matcher(text).replaceAll("…"));
     }
 
     /**
      * Replaces the columns of a SELECT, subqueries included, by "…" if they would push its FROM
-     * beyond {@link Masks#MAX_LENGTH} characters.
+     * beyond {@link MessageNormalizer#MAX_LENGTH} characters.
      */
     private static String withoutWideList(String text) {
         String select = "select ";
         String from = " from ";
-        if (text.length() < Masks.MAX_LENGTH
+        if (text.length() < MessageNormalizer.MAX_LENGTH
                 || !text.regionMatches(true, 0, select, 0, select.length())) {
             return text;
         }
@@ -191,7 +191,7 @@ public final class Statements {
             char c = text.charAt(at);
             depth += c == '(' ? 1 : c == ')' ? -1 : 0;
             if (depth == 0 && text.regionMatches(true, at, from, 0, from.length())) {
-                return at < Masks.MAX_LENGTH
+                return at < MessageNormalizer.MAX_LENGTH
                         ? text
                         : text.substring(0, select.length()) + "…" + text.substring(at);
             }

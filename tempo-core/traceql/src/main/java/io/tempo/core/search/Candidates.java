@@ -2,13 +2,13 @@ package io.tempo.core.search;
 
 import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.columns.TableColumn;
+import io.tempo.core.columns.TableWithoutLogs;
 import io.tempo.core.columns.Texts;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.ServiceStats;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
-import io.tempo.core.columns.VisibleSpans;
 import io.tempo.core.model.TraceId;
 
 import java.util.Arrays;
@@ -113,7 +113,7 @@ final class Candidates {
     }
 
     private boolean isInWindow(SearchRequest request, int trace) {
-        TraceTable timed = VisibleSpans.forTimeRange(table);
+        TraceTable timed = TableWithoutLogs.forTimeRange(table);
         return timed.equals(table)
                 ? request.overlaps(starts[trace], durations[trace])
                 : request.overlaps(

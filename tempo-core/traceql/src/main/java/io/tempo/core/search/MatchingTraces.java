@@ -1,8 +1,8 @@
 package io.tempo.core.search;
 
 import io.tempo.core.columns.TableColumn;
+import io.tempo.core.columns.TableWithoutLogs;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.columns.VisibleSpans;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.Intrinsic;
 import io.tempo.core.traceql.LogRecordConditions;
@@ -123,7 +123,7 @@ public final class MatchingTraces {
     public BitSet find(TraceTable table) {
         BitSet found = find(plan, table);
         if (records != Records.NONE && table.mayHaveLogRecords()) {
-            int[] first = VisibleSpans.of(table).traceSpanStart();
+            int[] first = TableWithoutLogs.of(table).traceSpanStart();
             find(plan.seeingRecords(List.of(LogRecordConditions.ANY_RECORD)), table).stream()
                     .filter(trace -> records == Records.ALL || first[trace] == first[trace + 1])
                     .forEach(found::set);

@@ -1,9 +1,9 @@
 package io.tempo.core.search;
 
 import io.tempo.core.columns.TableColumn;
+import io.tempo.core.columns.TableWithoutLogs;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
-import io.tempo.core.columns.VisibleSpans;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.FieldExpression.BinaryOperation;
@@ -171,8 +171,8 @@ public final class TagSearch implements TraceSearch {
             TraceTable stored, SearchRequest request, TopTraces result, SearchStats stats) {
         TraceTable table =
                 Stream.concat(anywhere.stream(), onOneResource.stream()).anyMatch(QueryPlan::seesRecords)
-                        ? VisibleSpans.withRecords(stored)
-                        : VisibleSpans.of(stored);
+                        ? TableWithoutLogs.withRecords(stored)
+                        : TableWithoutLogs.of(stored);
         List<Bits> some = new ArrayList<>();
         boolean possible = matching(anywhere, table, request, some);
         List<Bits> together = new ArrayList<>();

@@ -18,7 +18,7 @@ import java.util.Random;
 /** The bytes of a census, and the sum of those of several places. */
 class CountTableProperties {
 
-    private static final CountPlan PLAN = CountPlan.ofAllTimes();
+    private static final CountSpec PLAN = CountSpec.ofAllTimes();
 
     /** So many requests with random outcomes, times and durations. */
     private static CountTable countTable(Random random, int requests) {
@@ -27,8 +27,8 @@ class CountTableProperties {
             Outcome outcome = Outcome.values()[random.nextInt(Outcome.values().length)];
             countTable
                     .tally(
-                            Stratum.of(
-                                    Stratum.Kind.REQUEST,
+                            CountKey.of(
+                                    CountKey.Kind.REQUEST,
                                     outcome,
                                     random.nextInt(4),
                                     1 << random.nextInt(3)))
@@ -80,7 +80,10 @@ class CountTableProperties {
             traces += more;
         }
 
-        assertThat(sum.of(Stratum.Kind.REQUEST).values().stream().mapToLong(Tally::count).sum())
+        assertThat(
+                        sum.of(CountKey.Kind.REQUEST).values().stream()
+                                .mapToLong(CountHistogram::count)
+                                .sum())
                 .isEqualTo(traces);
     }
 

@@ -3,6 +3,7 @@ package io.tempo.core.index.copies;
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.RowCopy;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPage;
 import io.tempo.core.index.file.IndexPart;
@@ -10,7 +11,6 @@ import io.tempo.core.index.file.IndexWriter;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.file.StoredPage;
-import io.tempo.core.index.file.Weighed;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.parquet.Rows;
 
@@ -33,7 +33,7 @@ public final class TraceCopiesPart implements IndexPart {
 
     private final TraceIds split;
 
-    private record Directory(List<TraceCopyFile> copyFiles) implements Weighed {
+    private record Directory(List<TraceCopyFile> copyFiles) implements Cacheable {
         @Override
         public long memoryBytes() {
             return copyFiles.stream().mapToLong(TraceCopyFile::memoryBytes).sum();

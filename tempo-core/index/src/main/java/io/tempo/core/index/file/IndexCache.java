@@ -13,7 +13,7 @@ import java.util.function.Predicate;
 public final class IndexCache {
     private static final int ENTRY_BYTES = 400;
 
-    private final SharedReads<Key, Weighed> reads;
+    private final SharedReads<Key, Cacheable> reads;
 
     private record Key(String object, Object item) {}
 
@@ -27,13 +27,13 @@ public final class IndexCache {
     }
 
     /** An item of an object. Of several threads that miss it, one reads it. */
-    public <T extends Weighed> T get(String object, Object item, Class<T> type, Callable<T> read)
+    public <T extends Cacheable> T get(String object, Object item, Class<T> type, Callable<T> read)
             throws IOException {
         return type.cast(reads.get(new Key(object, item), read::call));
     }
 
     /** An item of an object; null if it is not cached. */
-    public <T extends Weighed> T find(String object, Object item, Class<T> type) {
+    public <T extends Cacheable> T find(String object, Object item, Class<T> type) {
         return type.cast(reads.find(new Key(object, item)));
     }
 

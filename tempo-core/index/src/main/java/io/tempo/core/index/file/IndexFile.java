@@ -20,7 +20,7 @@ import java.util.UUID;
  * <p>The row groups of all members are numbered consecutively. Methods that read throw {@link
  * IOException}, naming the file, if it is missing or damaged.
  */
-public final class IndexFile implements Weighed {
+public final class IndexFile implements Cacheable {
     /** Bytes at the end of a file that are read when it is opened. */
     public static final int TAIL_BYTES = 64 << 10;
 
@@ -59,7 +59,7 @@ public final class IndexFile implements Weighed {
     }
 
     /** The content of a page in the cache. */
-    private record Content(ByteBuffer bytes) implements Weighed {
+    private record Content(ByteBuffer bytes) implements Cacheable {
         @Override
         public long memoryBytes() {
             return bytes.capacity();
@@ -271,7 +271,7 @@ public final class IndexFile implements Weighed {
     }
 
     /** What a decoder makes of a page. It is cached under its type. */
-    public <T extends Weighed> T decoded(
+    public <T extends Cacheable> T decoded(
             String part, int page, Class<T> type, PageDecoder<T> decoder) throws IOException {
         return cache.get(key, pageKey(part, page, type), type, () -> decode(part, page, decoder));
     }

@@ -1,8 +1,8 @@
 package io.tempo.core.index.file;
 
 import io.tempo.core.block.BlockReader;
+import io.tempo.core.columns.TableWithoutLogs;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.columns.VisibleSpans;
 import io.tempo.core.model.AttributeScope;
 
 import java.io.Closeable;
@@ -45,7 +45,7 @@ public interface IndexPart {
     /** Passes a row group to builders. Each attribute is decoded once, and released afterwards. */
     static void addRowGroup(List<Builder> builders, int rowGroup, TraceTable table, IndexWriter out)
             throws IOException {
-        TraceTable spans = VisibleSpans.of(table);
+        TraceTable spans = TableWithoutLogs.of(table);
         // Any order works. The rows come first since they judge traces anyway, and the table
         // keeps their outcomes for the others.
         for (Builder builder : builders.reversed()) {
@@ -59,7 +59,9 @@ public interface IndexPart {
                                 table.attributeEntries(scope, key),
                                 TraceTable.AttributeEntries.NONE);
                 TraceTable.AttributeEntries visible =
-                        spans instanceof VisibleSpans view ? view.visible(scope, entries) : entries;
+                        spans instanceof TableWithoutLogs view
+                                ? view.visible(scope, entries)
+                                : entries;
                 for (Builder builder : builders) {
                     builder.addAttribute(scope, key, builder.seesLogRecords() ? entries : visible);
                 }

@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
  * @param bytes on the heap, from position 0; one zstd frame if they are fewer than {@code
  *     rawLength}
  */
-public record StoredPage(ByteBuffer bytes, int rawLength) implements Weighed {
+public record StoredPage(ByteBuffer bytes, int rawLength) implements Cacheable {
 
     /** A page without content. */
     public static final StoredPage EMPTY = raw(new byte[0]);

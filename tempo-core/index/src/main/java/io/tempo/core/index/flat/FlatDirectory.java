@@ -1,9 +1,9 @@
 package io.tempo.core.index.flat;
 
+import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.index.file.IndexPage;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
-import io.tempo.core.index.file.Weighed;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -27,7 +27,7 @@ record FlatDirectory(
         List<Integer> chunkRows,
         Map<String, List<IndexPage>> columns,
         boolean isComplete)
-        implements Weighed {
+        implements Cacheable {
 
     static final int MAX_CHUNK_ROWS = 1 << 15;
 

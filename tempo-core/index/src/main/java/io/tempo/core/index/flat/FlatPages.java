@@ -7,7 +7,7 @@ import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPage;
 import io.tempo.core.index.file.StoredPage;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.storage.Concurrently;
 
 import java.io.IOException;
@@ -38,14 +38,14 @@ final class FlatPages {
 
     private final IndexFile file;
     private final FlatDirectory directory;
-    private final ReadGate gate;
+    private final ReadThrottle gate;
     private final Map<IndexPage, StoredPage> fetched = new ConcurrentHashMap<>();
     private final Map<String, Dictionary> dictionaries = new HashMap<>();
     private final int[] scratch;
     private long[] traceSeconds;
     private long bytesRead;
 
-    FlatPages(IndexFile file, FlatDirectory directory, ReadGate gate) {
+    FlatPages(IndexFile file, FlatDirectory directory, ReadThrottle gate) {
         this.file = file;
         this.directory = directory;
         this.gate = gate;

@@ -4,7 +4,7 @@ import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.names.Operations;
+import io.tempo.core.names.OperationNamer;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.SpansetExpression;
@@ -44,7 +44,7 @@ public final class FlatQuery {
         this.axis = metrics.map(plan -> plan.request().axis());
         this.comparesAttributes = metrics.filter(MetricsPlan::comparesAttributes).isPresent();
         this.seesRecords = plans.stream().anyMatch(QueryPlan::seesRecords);
-        this.namesOperations = columns.containsAll(Operations.COLUMNS);
+        this.namesOperations = columns.containsAll(OperationNamer.COLUMNS);
         if (comparesAttributes) {
             Collections.addAll(
                     traceColumns,

@@ -3,14 +3,14 @@ package io.tempo.core.index.flat;
 import com.google.common.collect.Sets;
 
 import io.tempo.core.columns.TableColumn;
+import io.tempo.core.columns.TableWithoutLogs;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.columns.VisibleSpans;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPage;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.model.ValueType;
-import io.tempo.core.names.Operations;
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.names.OperationNamer;
+import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.search.MatchingTraces;
 import io.tempo.core.traceql.engine.WindowOverlap;
 import io.tempo.core.traceql.metrics.FlatComparison;
@@ -103,10 +103,10 @@ public final class FlatScan {
      * @throws IOException if the index is missing or damaged
      */
     public static Optional<FlatScan> open(
-            FlatQuery query, IndexFile file, int number, TraceTable stored, ReadGate gate)
+            FlatQuery query, IndexFile file, int number, TraceTable stored, ReadThrottle gate)
             throws IOException {
         boolean omitsRecords = FlatTablePart.omitsRecords(file);
-        TraceTable rowGroup = omitsRecords ? VisibleSpans.of(stored) : stored;
+        TraceTable rowGroup = omitsRecords ? TableWithoutLogs.of(stored) : stored;
         if (!FlatTablePart.isIn(file)
                 || !query.fits(rowGroup)
                 || (omitsRecords && query.seesRecords() && stored.mayHaveLogRecords())) {
@@ -156,7 +156,7 @@ public final class FlatScan {
         return IntStream.range(0, sent.types().length)
                 .filter(code -> sent.types()[code] == ValueType.STRING)
                 .mapToObj(code -> sent.strings().text((int) sent.values()[code]))
-                .anyMatch(Operations::isOnlyMethod);
+                .anyMatch(OperationNamer::isOnlyMethod);
     }
 
     /**

@@ -5,7 +5,7 @@ import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.index.rows.Filters;
 import io.tempo.core.index.rows.RowTable;
-import io.tempo.core.index.search.Conditions;
+import io.tempo.core.index.search.IndexPredicates;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.FieldExpression.BinaryOperation;
 import io.tempo.core.traceql.FieldExpression.Field;
@@ -42,7 +42,9 @@ sealed interface RowFilter {
     static RowFilter of(List<QueryPlan> plans, Optional<FieldExpression.Attribute> needed) {
         RowFilter found = new Junction(false, plans.stream().map(RowFilter::of).toList());
         return needed.isEmpty()
-                        || plans.stream().map(QueryPlan::pipeline).anyMatch(Conditions::canFail)
+                        || plans.stream()
+                                .map(QueryPlan::pipeline)
+                                .anyMatch(IndexPredicates::canFail)
                 ? found
                 : new Junction(
                         true,
@@ -53,7 +55,7 @@ sealed interface RowFilter {
 
     private static RowFilter of(QueryPlan plan) {
         // Without some rows, a filter that fails on them would succeed.
-        return Conditions.canFail(plan.pipeline())
+        return IndexPredicates.canFail(plan.pipeline())
                 ? ALL
                 : new Junction(
                         true,
@@ -67,7 +69,7 @@ sealed interface RowFilter {
      * decide {@code A}. Its filter then passes only children of {@code A}.
      */
     static boolean findsChildren(Pipeline pipeline) {
-        return !Conditions.canFail(pipeline)
+        return !IndexPredicates.canFail(pipeline)
                 && ofStage(pipeline.stages().getFirst()).isPresent()
                 && pipeline.stages().stream().skip(1).allMatch(SpansetFilter.class::isInstance);
     }

@@ -1,7 +1,7 @@
 package io.tempo.core.index.rollup;
 
+import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.Weighed;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -12,7 +12,7 @@ import java.util.Map;
  *
  * @param views without those that were left out
  */
-record Directory(Timeline timeline, Map<RollupView, Groups> views) implements Weighed {
+record Directory(Timeline timeline, Map<RollupView, Groups> views) implements Cacheable {
 
     static Directory decode(ByteBuffer page) throws IOException {
         PageInput in = new PageInput(page);

@@ -2,7 +2,7 @@ package io.tempo.core.index.rollup;
 
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.rollup.RollupRead.Use;
-import io.tempo.core.index.search.Condition;
+import io.tempo.core.index.search.IndexPredicate;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.metrics.Aggregation;
@@ -177,7 +177,7 @@ public final class RollupQuery {
                 file.members().get(source.from).firstRowGroup(),
                 file.members().get(source.to - 1).endRowGroup());
         return !new IndexSearch(file)
-                .matching(rowGroups, IndexSearch.Window.NONE, new Condition.HasThreshold())
+                .matching(rowGroups, IndexSearch.Window.NONE, new IndexPredicate.HasThreshold())
                 .isEmpty();
     }
 

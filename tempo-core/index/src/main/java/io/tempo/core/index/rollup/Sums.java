@@ -2,10 +2,10 @@ package io.tempo.core.index.rollup;
 
 import com.google.common.collect.Maps;
 
+import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
-import io.tempo.core.index.file.Weighed;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -23,7 +23,7 @@ import java.util.function.Predicate;
  * @param runs by level, the cheapest to read first
  * @param hasAllSections false if the file had no room for some sections of its members' rollups
  */
-record Sums(List<Run> runs, boolean hasAllSections) implements Weighed {
+record Sums(List<Run> runs, boolean hasAllSections) implements Cacheable {
     static final String PART = "rollup.sums.1";
     static final String DIRECTORIES = "rollup.sum-directories.1";
     static final String SECTIONS = "rollup.sum-sections.1";

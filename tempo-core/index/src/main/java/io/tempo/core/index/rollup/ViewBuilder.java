@@ -7,7 +7,7 @@ import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.index.rows.Filters;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.ValueType;
-import io.tempo.core.names.Operations;
+import io.tempo.core.names.OperationNamer;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.FieldExpression.Field;
@@ -117,7 +117,7 @@ final class ViewBuilder {
         private Bits meeting;
 
         /** Names single spans, where the engine would name all. Null in other views. */
-        private final Operations operations;
+        private final OperationNamer operations;
 
         private int trace = -1;
         private TraceId traceId;
@@ -133,7 +133,7 @@ final class ViewBuilder {
                                     ? NumberField.SPAN_DURATION
                                     : NumberField.TRACE_DURATION);
             this.firstSpan = table.traceSpanStart();
-            this.operations = view == RollupView.OPERATIONS ? Operations.of(table) : null;
+            this.operations = view == RollupView.OPERATIONS ? OperationNamer.of(table) : null;
             this.meeting = Bits.none(table.spanCount());
             dimensions.stream()
                     .filter(dimension -> !(dimension.expression() instanceof Field))

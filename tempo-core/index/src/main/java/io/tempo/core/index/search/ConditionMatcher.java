@@ -3,7 +3,7 @@ package io.tempo.core.index.search;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tempo.core.index.file.IndexFile;
-import io.tempo.core.index.search.Condition.Comparison;
+import io.tempo.core.index.search.IndexPredicate.Comparison;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.traceql.Operator;
@@ -37,33 +37,33 @@ final class ConditionMatcher {
     }
 
     /** The given row groups in which the condition may hold; a new set. */
-    BitSet matching(Condition condition, BitSet among) throws IOException {
+    BitSet matching(IndexPredicate condition, BitSet among) throws IOException {
         if (among.isEmpty()) {
             return new BitSet();
         }
         return switch (condition) {
-            case Condition.AllOf all -> allOf(all.operands(), among);
-            case Condition.AnyOf any -> anyOf(any.operands(), among);
-            case Condition.Exists exists -> {
+            case IndexPredicate.AllOf all -> allOf(all.operands(), among);
+            case IndexPredicate.AnyOf any -> anyOf(any.operands(), among);
+            case IndexPredicate.Exists exists -> {
                 BitSet kept = RowGroups.without(among, summary.coverage().fields());
                 kept.or(RowGroups.both(among, presence(exists.field()).present()));
                 yield kept;
             }
-            case Condition.HasThreshold _ ->
+            case IndexPredicate.HasThreshold _ ->
                     RowGroups.without(among, presence(FieldNames.UNSAMPLED).present());
             case Comparison comparison -> compare(comparison, among);
-            case Condition.HasValueHash valueHash ->
+            case IndexPredicate.HasValueHash valueHash ->
                     byValueHashes(hash(valueHash.value()), among, among);
-            case Condition.HasWords words -> WordMatcher.matching(file, words.words(), among);
-            case Condition.HasTrace trace ->
+            case IndexPredicate.HasWords words -> WordMatcher.matching(file, words.words(), among);
+            case IndexPredicate.HasTrace trace ->
                     byValueHashes(
                             ValueIndex.hash(trace.id()), among, summary.coverage().traceIds());
         };
     }
 
-    private BitSet allOf(List<Condition> operands, BitSet among) throws IOException {
+    private BitSet allOf(List<IndexPredicate> operands, BitSet among) throws IOException {
         BitSet kept = RowGroups.copy(among);
-        for (Condition operand :
+        for (IndexPredicate operand :
                 operands.stream().sorted(Comparator.comparing(each -> !isRare(each))).toList()) {
             kept = matching(operand, kept);
         }
@@ -74,22 +74,22 @@ final class ConditionMatcher {
      * Whether a condition probably excludes nearly all row groups. Such conditions are tested
      * first, so that the pages for the others need not be read.
      */
-    private boolean isRare(Condition condition) {
+    private boolean isRare(IndexPredicate condition) {
         return switch (condition) {
-            case Condition.AllOf all -> all.operands().stream().anyMatch(this::isRare);
-            case Condition.AnyOf any -> any.operands().stream().allMatch(this::isRare);
-            case Condition.Exists exists -> presence(exists.field()).present().isEmpty();
+            case IndexPredicate.AllOf all -> all.operands().stream().anyMatch(this::isRare);
+            case IndexPredicate.AnyOf any -> any.operands().stream().allMatch(this::isRare);
+            case IndexPredicate.Exists exists -> presence(exists.field()).present().isEmpty();
             case Comparison comparison -> {
                 FieldPresence field = presence(comparison.field());
                 yield comparison.operator() == Operator.EQUAL
                         && field.present().equals(field.unlisted());
             }
-            case Condition.HasWords _, Condition.HasThreshold _ -> false;
-            case Condition.HasTrace _, Condition.HasValueHash _ -> true;
+            case IndexPredicate.HasWords _, IndexPredicate.HasThreshold _ -> false;
+            case IndexPredicate.HasTrace _, IndexPredicate.HasValueHash _ -> true;
         };
     }
 
-    private BitSet anyOf(List<Condition> operands, BitSet among) throws IOException {
+    private BitSet anyOf(List<IndexPredicate> operands, BitSet among) throws IOException {
         BitSet kept = new BitSet();
         Concurrently.forEach(
                 operands,
@@ -145,28 +145,29 @@ final class ConditionMatcher {
      * The stripes of a row group in which a condition may hold, with a bit for each stripe. All
      * operands of a condition hold within one trace, and so within one stripe.
      */
-    int stripes(Condition condition, int rowGroup) throws IOException {
+    int stripes(IndexPredicate condition, int rowGroup) throws IOException {
         BitSet only = new BitSet();
         only.set(rowGroup);
         return switch (condition) {
-            case Condition.AllOf all -> {
+            case IndexPredicate.AllOf all -> {
                 int stripes = ALL_STRIPES;
-                for (Condition operand : all.operands()) {
+                for (IndexPredicate operand : all.operands()) {
                     stripes &= stripes(operand, rowGroup);
                 }
                 yield stripes;
             }
-            case Condition.AnyOf any -> {
+            case IndexPredicate.AnyOf any -> {
                 int stripes = 0;
-                for (Condition operand : any.operands()) {
+                for (IndexPredicate operand : any.operands()) {
                     stripes |= stripes(operand, rowGroup);
                 }
                 yield stripes;
             }
             case Comparison comparison when !hashed(comparison, only).isEmpty() ->
                     stripes(hash(comparison.literal()), rowGroup);
-            case Condition.HasValueHash valueHash -> stripes(hash(valueHash.value()), rowGroup);
-            case Condition.HasTrace trace when summary.coverage().traceIds().get(rowGroup) ->
+            case IndexPredicate.HasValueHash valueHash ->
+                    stripes(hash(valueHash.value()), rowGroup);
+            case IndexPredicate.HasTrace trace when summary.coverage().traceIds().get(rowGroup) ->
                     stripes(ValueIndex.hash(trace.id()), rowGroup);
             default -> matching(condition, only).isEmpty() ? 0 : ALL_STRIPES;
         };

@@ -53,18 +53,20 @@ public final class IndexSearch {
     public boolean mayHaveLogRecords() throws IOException {
         BitSet all = new BitSet();
         all.set(0, file.rowGroups());
-        Condition named =
-                Conditions.of(TraceQl.parseAndValidate("{ " + LoggedExceptions.CONDITION + " }"));
+        IndexPredicate named =
+                IndexPredicates.of(
+                        TraceQl.parseAndValidate("{ " + LoggedExceptions.CONDITION + " }"));
         return file.pageCount(Summary.PART) > 0 && !matching(all, Window.NONE, named).isEmpty();
     }
 
     /** The given row groups that have data in a window, and where a condition may hold. */
-    public BitSet matching(BitSet among, Window window, Condition condition) throws IOException {
+    public BitSet matching(BitSet among, Window window, IndexPredicate condition)
+            throws IOException {
         BitSet kept = RowGroups.copy(among);
         for (int g = among.nextSetBit(0); g >= 0; g = among.nextSetBit(g + 1)) {
             kept.set(g, endNanos(g, window) >= 0);
         }
-        return condition.equals(Condition.ALWAYS) || kept.isEmpty()
+        return condition.equals(IndexPredicate.ALWAYS) || kept.isEmpty()
                 ? kept
                 : new ConditionMatcher(file).matching(condition, kept);
     }
@@ -73,7 +75,8 @@ public final class IndexSearch {
      * For each of the {@linkplain #matching matching} row groups that is divided into stripes, the
      * range of stripes in which a condition may hold.
      */
-    public Map<Integer, Stripes> stripes(BitSet matching, Condition condition) throws IOException {
+    public Map<Integer, Stripes> stripes(BitSet matching, IndexPredicate condition)
+            throws IOException {
         ConditionMatcher matcher = new ConditionMatcher(file);
         BitSet striped = RowGroups.both(matching, Summary.of(file).coverage().striped());
         Map<Integer, Stripes> found = new HashMap<>();
@@ -211,12 +214,12 @@ public final class IndexSearch {
      * The given row groups of a day file for which the blocks' own indexes can decide a condition
      * better, because they list values for which the day file had no room.
      */
-    public BitSet withLostValues(BitSet among, Condition condition) throws IOException {
+    public BitSet withLostValues(BitSet among, IndexPredicate condition) throws IOException {
         LostValues lost = LostValues.of(file);
         return switch (condition) {
-            case Condition.AllOf all -> withLostValues(among, all.operands());
-            case Condition.AnyOf any -> withLostValues(among, any.operands());
-            case Condition.Comparison one when one.operator() == Operator.EQUAL -> {
+            case IndexPredicate.AllOf all -> withLostValues(among, all.operands());
+            case IndexPredicate.AnyOf any -> withLostValues(among, any.operands());
+            case IndexPredicate.Comparison one when one.operator() == Operator.EQUAL -> {
                 Summary summary = Summary.of(file);
                 Summary.Field field = summary.fields().get(one.field());
                 BitSet unhashed =
@@ -225,16 +228,19 @@ public final class IndexSearch {
                                 : RowGroups.both(among, field.presence().unhashed());
                 yield lost.among(unhashed, List.of(one.field()));
             }
-            case Condition.Comparison one -> lost.among(among, List.of(one.field()));
-            case Condition.HasWords _ -> lost.among(among, List.copyOf(lost.fields().keySet()));
-            case Condition.Exists _, Condition.HasThreshold _ -> lost.among(among, List.of());
-            case Condition.HasTrace _, Condition.HasValueHash _ -> new BitSet();
+            case IndexPredicate.Comparison one -> lost.among(among, List.of(one.field()));
+            case IndexPredicate.HasWords _ ->
+                    lost.among(among, List.copyOf(lost.fields().keySet()));
+            case IndexPredicate.Exists _, IndexPredicate.HasThreshold _ ->
+                    lost.among(among, List.of());
+            case IndexPredicate.HasTrace _, IndexPredicate.HasValueHash _ -> new BitSet();
         };
     }
 
-    private BitSet withLostValues(BitSet among, List<Condition> conditions) throws IOException {
+    private BitSet withLostValues(BitSet among, List<IndexPredicate> conditions)
+            throws IOException {
         BitSet lost = new BitSet();
-        for (Condition condition : conditions) {
+        for (IndexPredicate condition : conditions) {
             lost.or(withLostValues(among, condition));
         }
         return lost;

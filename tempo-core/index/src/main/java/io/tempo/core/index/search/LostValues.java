@@ -1,10 +1,10 @@
 package io.tempo.core.index.search;
 
+import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexWriter;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
-import io.tempo.core.index.file.Weighed;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,7 +20,7 @@ import java.util.Map;
  * @param allFields whether the group lists no fields at all
  * @param fields by name, the row groups whose own index lists the values
  */
-record LostValues(boolean allFields, Map<String, BitSet> fields) implements Weighed {
+record LostValues(boolean allFields, Map<String, BitSet> fields) implements Cacheable {
     private static final String PART = "lost-values.1";
 
     static LostValues of(IndexFile file) throws IOException {

@@ -32,7 +32,8 @@ public final class Omissions {
     }
 
     /** For each field that a condition would look up, the row groups that leave it out, if any. */
-    public static Map<String, BitSet> of(IndexFile file, Condition condition) throws IOException {
+    public static Map<String, BitSet> of(IndexFile file, IndexPredicate condition)
+            throws IOException {
         Map<String, BitSet> omitted = new TreeMap<>();
         for (String field : lookedUp(condition).toList()) {
             omitted.put(field, rowGroups(Summary.of(file), field));
@@ -55,11 +56,11 @@ public final class Omissions {
                 : RowGroups.both(field.presence().unlisted(), field.presence().unhashed());
     }
 
-    private static Stream<String> lookedUp(Condition condition) {
+    private static Stream<String> lookedUp(IndexPredicate condition) {
         return switch (condition) {
-            case Condition.AllOf all -> all.operands().stream().flatMap(Omissions::lookedUp);
-            case Condition.AnyOf any -> any.operands().stream().flatMap(Omissions::lookedUp);
-            case Condition.Comparison one when one.operator() == Operator.EQUAL ->
+            case IndexPredicate.AllOf all -> all.operands().stream().flatMap(Omissions::lookedUp);
+            case IndexPredicate.AnyOf any -> any.operands().stream().flatMap(Omissions::lookedUp);
+            case IndexPredicate.Comparison one when one.operator() == Operator.EQUAL ->
                     Stream.of(one.field());
             default -> Stream.of();
         };

@@ -1,8 +1,8 @@
 package io.tempo.core.index.search;
 
+import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.Weighed;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,7 +16,7 @@ import java.util.Map;
  * @param fields by {@linkplain FieldNames name}
  */
 record Summary(Coverage coverage, long valueHashes, Map<String, Field> fields, long memoryBytes)
-        implements Weighed {
+        implements Cacheable {
     static final String PART = "summary.1";
     static final String VALUES_PART = "values.1";
 
@@ -27,7 +27,7 @@ record Summary(Coverage coverage, long valueHashes, Map<String, Field> fields, l
     record Field(FieldPresence presence, int page) {}
 
     /** A decoded page of {@link #VALUES_PART}: the values of some fields, by the fields' names. */
-    record ValuesPage(Map<String, FieldValues> fields, long memoryBytes) implements Weighed {
+    record ValuesPage(Map<String, FieldValues> fields, long memoryBytes) implements Cacheable {
         static ValuesPage decode(ByteBuffer page, int rowGroups) throws IOException {
             PageInput in = new PageInput(page);
             Map<String, FieldValues> fields = new HashMap<>();

@@ -5,12 +5,12 @@ import com.google.common.collect.TreeRangeSet;
 
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexWriter;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
-import io.tempo.core.index.file.Weighed;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -25,7 +25,7 @@ public final class TimesPart implements IndexPart {
     private static final String NAME = "times.1";
 
     /** The page, decoded. */
-    record Times(List<RowGroupTimes> rowGroups) implements Weighed {
+    record Times(List<RowGroupTimes> rowGroups) implements Cacheable {
         @Override
         public long memoryBytes() {
             return rowGroups.stream()

@@ -1,9 +1,9 @@
 package io.tempo.core.index.search;
 
+import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.PageInput;
 import io.tempo.core.index.file.PageOutput;
-import io.tempo.core.index.file.Weighed;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -33,7 +33,7 @@ final class ValueHashPage {
     private int left;
 
     /** A page that is kept in the cache. */
-    record Encoded(ByteBuffer bytes) implements Weighed {
+    record Encoded(ByteBuffer bytes) implements Cacheable {
         @Override
         public long memoryBytes() {
             return bytes.capacity();

@@ -2,10 +2,10 @@ package io.tempo.core.index.search;
 
 import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.columns.TableWithoutLogs;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeEntries;
 import io.tempo.core.columns.TraceTable.StringColumn;
-import io.tempo.core.columns.VisibleSpans;
 import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexWriter;
 import io.tempo.core.index.search.FieldCollector.Hashed;
@@ -177,7 +177,7 @@ final class ValuesBuilder implements IndexPart.Builder {
         FieldNames.DURATIONS.forEach(
                 (intrinsic, field) -> {
                     collector.begin(rowGroup, ByteStrings.EMPTY, stripes(table, intrinsic));
-                    long[] durations = VisibleSpans.withRecords(table).numbers(field);
+                    long[] durations = TableWithoutLogs.withRecords(table).numbers(field);
                     collector.addBounds(durations, owners(table, intrinsic));
                     collector.end(intrinsic.text(), summary);
                 });

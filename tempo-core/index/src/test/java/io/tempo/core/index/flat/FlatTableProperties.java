@@ -13,7 +13,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.parquet.ColumnCache;
-import io.tempo.core.parquet.ReadGate;
+import io.tempo.core.parquet.ReadThrottle;
 import io.tempo.core.search.SearchRequest;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -253,7 +253,7 @@ final class FlatTableProperties {
             Optional<FlatScan> scan =
                     query.isEmpty()
                             ? Optional.empty()
-                            : FlatScan.open(query.get(), index, g, table, ReadGate.OPEN);
+                            : FlatScan.open(query.get(), index, g, table, ReadThrottle.OPEN);
             if (scan.isPresent()) {
                 scan.get().fetch();
             }

@@ -78,7 +78,7 @@ final class StripesProperties {
     }
 
     private static Stripes stripes(IndexFile file, int rowGroup, String filter) throws IOException {
-        Condition condition = Conditions.of(TraceQl.parseAndValidate("{" + filter + "}"));
+        IndexPredicate condition = IndexPredicates.of(TraceQl.parseAndValidate("{" + filter + "}"));
         BitSet only = new BitSet();
         only.set(rowGroup);
         return new IndexSearch(file).stripes(only, condition).get(rowGroup);

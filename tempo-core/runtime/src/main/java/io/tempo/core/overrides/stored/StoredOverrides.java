@@ -11,7 +11,7 @@ import io.tempo.core.overrides.Overrides;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.tasks.PeriodicTask;
-import io.tempo.core.tasks.Warnings;
+import io.tempo.core.tasks.RateLimitedLogger;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -45,7 +45,7 @@ public final class StoredOverrides implements AutoCloseable {
     /** What the listing said of each document when it was last read. */
     private final Map<TenantId, Listed> listed = new ConcurrentHashMap<>();
 
-    private final Warnings warnings = new Warnings(StoredOverrides.class);
+    private final RateLimitedLogger warnings = new RateLimitedLogger(StoredOverrides.class);
 
     private final PeriodicTask poller;
 

@@ -6,8 +6,8 @@ import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.names.Operations;
-import io.tempo.core.names.Services;
+import io.tempo.core.names.OperationNamer;
+import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.SpansetExpression.SpansetOperation;
@@ -89,12 +89,12 @@ public final class PlanColumns {
                 columns.addAll(TREE);
                 columns.addAll(Calls.COLUMNS);
             }
-            case Column.Computed.OPERATION -> columns.addAll(Operations.COLUMNS);
-            case Column.Computed.SERVICE -> columns.addAll(Services.COLUMNS);
+            case Column.Computed.OPERATION -> columns.addAll(OperationNamer.COLUMNS);
+            case Column.Computed.SERVICE -> columns.addAll(ServiceNamer.COLUMNS);
             case Column.Computed.PARENT_SERVICE -> {
                 columns.addAll(TREE);
                 columns.add(NumberField.SPAN_KIND);
-                columns.addAll(Services.COLUMNS);
+                columns.addAll(ServiceNamer.COLUMNS);
             }
             case Column.Computed.TRACE_OUTCOME -> columns.addAll(TraceOutcomes.COLUMNS);
             case Column.Id.TRACE_ID -> columns.add(TableColumn.Derived.TRACE_IDS);

@@ -1,9 +1,9 @@
 package io.tempo.core.traceql.engine;
 
 import io.tempo.core.columns.TableColumn;
+import io.tempo.core.columns.TableWithoutLogs;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
-import io.tempo.core.columns.VisibleSpans;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.LogRecordConditions;
 import io.tempo.core.traceql.MetricsExpression;
@@ -79,11 +79,11 @@ public final class QueryPlan {
     }
 
     /**
-     * A table as this plan sees it; see {@link VisibleSpans}. The spans of an evaluation are
+     * A table as this plan sees it; see {@link TableWithoutLogs}. The spans of an evaluation are
      * numbered as in this table.
      */
     public TraceTable view(TraceTable table) {
-        return seesRecords() ? VisibleSpans.withRecords(table) : VisibleSpans.of(table);
+        return seesRecords() ? TableWithoutLogs.withRecords(table) : TableWithoutLogs.of(table);
     }
 
     /**

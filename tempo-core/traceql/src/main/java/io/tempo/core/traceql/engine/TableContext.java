@@ -1,16 +1,16 @@
 package io.tempo.core.traceql.engine;
 
-import io.tempo.core.names.Operations;
-import io.tempo.core.names.Services;
 import io.tempo.core.calls.Calls;
 import io.tempo.core.cause.TraceOutcomes;
 import io.tempo.core.columns.CallParents;
 import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.columns.ParentResolver;
+import io.tempo.core.columns.TableWithoutLogs;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
-import io.tempo.core.columns.VisibleSpans;
+import io.tempo.core.names.OperationNamer;
+import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.LogRecordConditions;
 import io.tempo.core.traceql.SearchWords;
@@ -106,11 +106,11 @@ final class TableContext {
     private StringColumn compute(Column.Computed column) {
         return switch (column) {
             case TRACE_OUTCOME -> TraceOutcomes.of(table.stored());
-            case OPERATION -> Operations.of(table).column();
-            case SERVICE -> new Services(table).column(spanCount(), span -> span);
+            case OPERATION -> OperationNamer.of(table).column();
+            case SERVICE -> new ServiceNamer(table).column(spanCount(), span -> span);
             case PARENT_SERVICE -> {
                 int[] callers = CallParents.of(table);
-                yield new Services(table).column(spanCount(), span -> callers[span]);
+                yield new ServiceNamer(table).column(spanCount(), span -> callers[span]);
             }
             case CALL_TARGET -> calls().targets();
             case CALL_OUTCOME -> calls().outcomes();
@@ -197,7 +197,7 @@ final class TableContext {
             return Bits.all(spanCount());
         }
         Bits result = Bits.none(spanCount());
-        TraceTable timed = VisibleSpans.forTimeRange(table);
+        TraceTable timed = TableWithoutLogs.forTimeRange(table);
         long[] starts = timed.numbers(NumberField.TRACE_START);
         long[] durations = timed.numbers(NumberField.TRACE_DURATION);
         int[] spans = table.traceSpanStart();

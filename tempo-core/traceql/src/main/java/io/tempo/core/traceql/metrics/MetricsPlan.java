@@ -2,8 +2,8 @@ package io.tempo.core.traceql.metrics;
 
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TableColumn;
+import io.tempo.core.columns.TableWithoutLogs;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.columns.VisibleSpans;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.Hints;
@@ -246,7 +246,7 @@ public final class MetricsPlan {
             }
         }
         if (!columns.isEmpty()) {
-            VisibleSpans.of(table).readAhead(columns);
+            TableWithoutLogs.of(table).readAhead(columns);
         }
         return !columns.isEmpty();
     }

@@ -1,0 +1,70 @@
+package io.tempo.core.index.facts;
+
+import io.tempo.core.columns.LoggedExceptions;
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.traceql.SpanKind;
+
+/**
+ * The properties of a span that the diagnosis needs, apart from its ids and times. Many spans share
+ * one type, so a span row stores only the type's number.
+ *
+ * @param service the full name of the service
+ * @param isRoot whether the spans were sent without a parent
+ * @param reportsSuccess whether the spans have a response code or the status ok, which shows that
+ *     they recovered from errors below them. Always true for client and producer spans
+ * @param isPoll whether the spans ask a queue for messages, and so last as long as the queue is
+ *     empty
+ * @param peer the dependency that a client or producer span calls; otherwise ""
+ * @param call the call that each of the spans represents in the service map; null if they represent
+ *     none
+ * @param adjustedCount how many spans each one represents according to its sampling threshold; 1
+ *     without a threshold
+ */
+public record SpanDimensions(
+        String service,
+        String operation,
+        SpanKind kind,
+        SpanOutcome outcome,
+        boolean isRoot,
+        boolean reportsSuccess,
+        boolean isDatabase,
+        boolean isPoll,
+        String peer,
+        Call call,
+        Deployment deployment,
+        double adjustedCount) {
+    /**
+     * A call between services or to a dependency, described by the TraceQL intrinsics of its span.
+     *
+     * @param parentService the full name of the service of the span's parent; "" if it has no
+     *     parent
+     * @param target a {@link io.tempo.core.calls.CallTarget#text}
+     */
+    public record Call(String parentService, String target, SpanOutcome outcome) {}
+
+    /** Returns whether the spans have any outcome other than ok. */
+    public boolean hasError() {
+        return outcome != SpanOutcome.OK;
+    }
+
+    /**
+     * Returns whether the spans were made only to carry {@link LoggedExceptions}. Such spans are
+     * left out of {@link SpanFacts}.
+     */
+    public boolean isLoggedException() {
+        return operation.equals(LoggedExceptions.SPAN_NAME) && reportsSuccess && !hasError();
+    }
+
+    /** Returns whether the spans are calls to another process: client or producer spans. */
+    public boolean isOutgoing() {
+        return kind == SpanKind.CLIENT || kind == SpanKind.PRODUCER;
+    }
+
+    /**
+     * Returns whether work enters a service through the spans: they are roots, server spans or
+     * consumer spans.
+     */
+    public boolean isEntry() {
+        return isRoot || kind == SpanKind.SERVER || kind == SpanKind.CONSUMER;
+    }
+}

@@ -1,0 +1,104 @@
+package io.tempo.livestore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.collect.Lists;
+
+import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.facts.TableFacts;
+import io.tempo.core.recent.SegmentSlice;
+import io.tempo.core.testing.TestSpans;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+
+/** The pieces of a segment into which 10,000 spans arrive each second, half of them late. */
+class SegmentSlicesTest {
+
+    private static final long SECOND = 1_000_000_000;
+    private static final int TRACES_PER_SECOND = 5_000;
+
+    private final TestSpans spans = new TestSpans();
+    private final SegmentSlices pieces = new SegmentSlices();
+    private int seconds;
+
+    /** Each trace gets its second span three seconds after its first. */
+    private void receive(int more) {
+        for (int end = seconds + more; seconds < end; seconds++) {
+            for (int i = 1; i <= TRACES_PER_SECOND; i++) {
+                long trace = (long) seconds * TRACES_PER_SECOND + i;
+                spans.begin(trace, 1, 0).time(seconds * SECOND, 1).end();
+                if (seconds >= 3) {
+                    spans.begin(trace - 3 * TRACES_PER_SECOND, 2, 1)
+                            .time((seconds - 3) * SECOND, 1)
+                            .end();
+                }
+            }
+            pieces.appended(spans.columns(), 200L * spans.columns().spanCount, 1000L * seconds);
+        }
+    }
+
+    @Test
+    void eachSpanIsInOnePieceAndLateSpansSplitNoTrace() {
+        receive(35);
+        SpanColumns columns = spans.columns();
+
+        List<TraceTable> tables = Lists.transform(pieces.of(columns), SegmentSlice::table);
+
+        assertThat(tables).hasSize(3);
+        assertThat(tables.stream().mapToInt(TraceTable::spanCount).sum())
+                .isEqualTo(columns.spanCount);
+        assertThat(tables.stream().mapToInt(TraceTable::traceCount).sum())
+                .isEqualTo(columns.traceCount);
+    }
+
+    @Test
+    void theRowsOfAFinishedPieceAreMadeOnceAndCountAsMemory() {
+        receive(25);
+        TableFacts rows = TableFacts.of(pieces.of(spans.columns()).getFirst());
+        TableFacts.of(pieces.of(spans.columns()).getLast());
+
+        receive(1);
+        List<SegmentSlice> later = pieces.of(spans.columns());
+
+        assertThat(TableFacts.of(later.getFirst())).isSameAs(rows);
+        assertThat(TableFacts.keptWith(later.getLast())).isEmpty();
+        assertThat(pieces.keptBytes()).isGreaterThan(rows.memoryBytes());
+    }
+
+    @Test
+    void otherValuesDoNotEvictTheRowsOfAFinishedPiece() {
+        receive(25);
+        SegmentSlice finished = pieces.of(spans.columns()).getFirst();
+        TableFacts rows = TableFacts.of(finished);
+
+        for (int filter = 0; filter < 100; filter++) {
+            finished.keep(filter, "matching traces", 1 << 20);
+        }
+
+        assertThat(TableFacts.keptWith(finished)).containsSame(rows);
+        assertThat(finished.kept(0, String.class)).isNull();
+        assertThat(finished.kept(99, String.class)).isNotNull();
+    }
+
+    @Test
+    void aQueryGetsAnEarlierViewOnlyIfThatWasCompleteAtItsStart() {
+        receive(1);
+        int first = spansSeen(100, 110);
+        receive(1);
+
+        assertThat(spansSeen(100, 200)).as("the same query").isEqualTo(first);
+        assertThat(spansSeen(110, 200)).as("another one of its page").isEqualTo(first);
+        assertThat(spansSeen(300, 250)).as("a later query, with lag").isEqualTo(2 * first);
+        receive(1);
+        assertThat(spansSeen(300, 350)).as("once the lag has passed").isEqualTo(3 * first);
+    }
+
+    private int spansSeen(long queryStartNanos, long completeNanos) {
+        return pieces.of(spans.columns(), queryStartNanos, completeNanos).stream()
+                .mapToInt(SegmentSlice::spanCount)
+                .sum();
+    }
+}

@@ -1,0 +1,76 @@
+package io.tempo.querier.api;
+
+import com.google.protobuf.Message;
+import com.linecorp.armeria.common.ContentTooLargeException;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.server.ServiceRequestContext;
+
+import io.tempo.core.model.TenantId;
+import io.tempo.core.tempopb.SearchMetrics;
+import io.tempo.querier.api.request.ApiException;
+import io.tempo.querier.api.request.Parameters;
+import io.tempo.querier.api.response.Reply;
+import io.tempo.querier.api.response.ResponseFormat;
+import io.tempo.querier.frontend.context.Caller;
+
+import java.util.List;
+import java.util.concurrent.CompletionException;
+
+/**
+ * A request to the query API over HTTP.
+ *
+ * @param tenants whose data is asked for, sorted, each once
+ */
+record ApiCall(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants) {
+
+    /** Those of the URL's query, and the variables in its path. */
+    Parameters parameters() {
+        return new Parameters(
+                ctx.queryParams().toBuilder().set(ctx.pathParams().entrySet()).build());
+    }
+
+    Caller caller() {
+        return Caller.of(ctx, tenants);
+    }
+
+    /** The format that the client accepts. */
+    ResponseFormat format() {
+        return ResponseFormat.of(request.headers());
+    }
+
+    /** Waits for the whole body, and refuses one of more than {@code maxBytes}. */
+    String body(long maxBytes) throws ApiException {
+        ctx.setMaxRequestLength(maxBytes);
+        try {
+            return request.aggregate().join().contentUtf8();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof ContentTooLargeException) {
+                throw new ApiException(
+                        HttpStatus.REQUEST_ENTITY_TOO_LARGE,
+                        "the request has more than " + maxBytes + " bytes");
+            }
+            throw e;
+        }
+    }
+
+    /**
+     * A reply without {@code metrics.additionalMetrics} in JSON, unless the client asks for it.
+     * Grafana's data source does not know that key, and refuses the whole answer.
+     */
+    Reply<? extends Message> withRequestedMetrics(
+            Reply<? extends Message> reply, ResponseFormat format) throws ApiException {
+        if (parameters().bool("additionalMetrics", false)
+                || format != ResponseFormat.JSON
+                || reply.unreadable().isEmpty()) {
+            return reply;
+        }
+        Message message = reply.message();
+        var field = message.getDescriptorForType().findFieldByName("metrics");
+        SearchMetrics metrics =
+                ((SearchMetrics) message.getField(field))
+                        .toBuilder().clearAdditionalMetrics().build();
+        return new Reply<>(
+                message.toBuilder().setField(field, metrics).build(), reply.unreadable());
+    }
+}

@@ -1,0 +1,313 @@
+package io.tempo.querier.api;
+
+import com.linecorp.armeria.common.HttpStatus;
+
+import io.tempo.core.traceql.TraceQlException;
+import io.tempo.querier.api.request.ApiException;
+import io.tempo.querier.api.request.MetricsParameters;
+import io.tempo.querier.api.request.Parameters;
+import io.tempo.querier.api.request.SearchParameters;
+import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.changes.AttributePlan;
+import io.tempo.querier.diagnosis.changes.ChangeReport;
+import io.tempo.querier.diagnosis.changes.Changes;
+import io.tempo.querier.diagnosis.errors.ErrorGroups;
+import io.tempo.querier.diagnosis.errors.ErrorImpact;
+import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.incident.IncidentId;
+import io.tempo.querier.diagnosis.incident.IncidentReport;
+import io.tempo.querier.diagnosis.incident.Incidents;
+import io.tempo.querier.diagnosis.map.MapBuilder;
+import io.tempo.querier.diagnosis.map.ServiceMap;
+import io.tempo.querier.diagnosis.requests.RequestReport;
+import io.tempo.querier.diagnosis.requests.Requests;
+import io.tempo.querier.diagnosis.requests.SamplingReport;
+import io.tempo.querier.diagnosis.requests.SettledReport;
+import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.frontend.context.Caller;
+import io.tempo.querier.frontend.context.QueryContext;
+import io.tempo.querier.frontend.context.QueryContext.Operation;
+
+import java.time.Instant;
+import java.util.EnumSet;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * {@code /api/requests}, {@code /api/incidents}, {@code /api/errors}, {@code /api/changes}, {@code
+ * /api/sampling}, {@code /api/settled} and {@code /api/map}.
+ */
+final class DiagnosisApi {
+
+    private static final long SECOND = 1_000_000_000L;
+    private static final int DEFAULT_STEPS = 60;
+    private static final int MAX_STEPS = 1000;
+
+    private final ApiContext api;
+
+    DiagnosisApi(ApiContext api) {
+        this.api = api;
+    }
+
+    SettledReport settled(Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        return answer(parameters, caller, DiagnosisFilter.of("", 0, 0), SettledReport::of);
+    }
+
+    SamplingReport sampling(Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        DiagnosisFilter selection = selection(parameters, caller);
+        return answer(
+                parameters, caller, selection, session -> SamplingReport.of(session, selection));
+    }
+
+    RequestReport requests(Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        DiagnosisFilter selection = selection(parameters, caller);
+        long step = stepSeconds(parameters, selection);
+        return answer(
+                parameters, caller, selection, session -> Requests.count(session, selection, step));
+    }
+
+    IncidentReport incidents(Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        DiagnosisFilter selection = selection(parameters, caller);
+        Set<Incidents.Detail> details = details(parameters);
+        boolean isQuick = parameters.bool("quick", false);
+        // Incidents have steps of their own, but a client should still learn of an invalid one.
+        stepSeconds(parameters, selection);
+        return answer(
+                parameters,
+                caller,
+                selection,
+                session ->
+                        isQuick
+                                ? Incidents.findQuickly(session, selection, details)
+                                : Incidents.find(session, selection, details));
+    }
+
+    /** A report with the one incident that has an id. */
+    IncidentReport incident(Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        String text = parameters.text("id").orElse("");
+        IncidentId id =
+                IncidentId.parse(text)
+                        .orElseThrow(
+                                () ->
+                                        ApiException.badRequest(
+                                                "invalid id of an incident "
+                                                        + Parameters.quoted(text)
+                                                        + ": expected one such as"
+                                                        + " 20260314-090700-3fa9c1"));
+        DiagnosisFilter selection =
+                selection(Parameters.NONE.with("q", parameters.params().get("q")), caller);
+        Set<Incidents.Detail> details = details(parameters);
+        if (parameters.bool("chart", false)) {
+            details.add(Incidents.Detail.CHART);
+        }
+        IncidentReport report =
+                answer(
+                        parameters,
+                        caller,
+                        selection,
+                        session -> Incidents.withId(session, selection.query(), id, details));
+        if (report.incidents().isEmpty()) {
+            throw new ApiException(
+                    HttpStatus.NOT_FOUND,
+                    "there is no incident "
+                            + text
+                            + ": use the tenant and the query that listed it. Its traces may also"
+                            + " have expired");
+        }
+        return report;
+    }
+
+    private static Set<Incidents.Detail> details(Parameters parameters) throws ApiException {
+        Set<Incidents.Detail> details = EnumSet.noneOf(Incidents.Detail.class);
+        if (parameters.bool("attributes", true)) {
+            details.add(Incidents.Detail.ATTRIBUTES);
+        }
+        if (parameters.bool("changes", false)) {
+            details.add(Incidents.Detail.CHANGES);
+        }
+        return details;
+    }
+
+    ErrorReport errors(Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        DiagnosisFilter selection = selection(parameters, caller);
+        long step = stepSeconds(parameters, selection);
+        return answer(
+                parameters,
+                caller,
+                selection,
+                session -> ErrorGroups.report(session, selection, step));
+    }
+
+    ErrorImpact impact(Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        String group = parameters.text("group").orElse("");
+        DiagnosisFilter selection = selection(parameters, caller);
+        long step = stepSeconds(parameters, selection);
+        return answer(
+                        parameters,
+                        caller,
+                        selection,
+                        session -> ErrorGroups.impact(session, selection, step, group))
+                .orElseThrow(
+                        () ->
+                                new ApiException(
+                                        HttpStatus.NOT_FOUND,
+                                        "there is no group of errors "
+                                                + Parameters.quoted(group)
+                                                + " in these traces: use the query and the time"
+                                                + " range that listed it"));
+    }
+
+    ChangeReport changes(Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        DiagnosisFilter current = selection(parameters, caller);
+        DiagnosisFilter baseline = baseline(parameters, current, caller);
+        boolean withAttributes = parameters.bool("attributes", true);
+        boolean withValues = parameters.bool("values", false);
+        boolean isQuick = parameters.bool("quick", false);
+        return answer(
+                parameters,
+                caller,
+                current,
+                session -> {
+                    Changes changes = Changes.between(session, current, baseline);
+                    return isQuick
+                            ? changes.quickReport()
+                            : changes.report(withAttributes, withValues);
+                });
+    }
+
+    AttributePlan.Report changedAttributes(Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        DiagnosisFilter current = selection(parameters, caller);
+        DiagnosisFilter baseline = baseline(parameters, current, caller);
+        AttributePlan plan;
+        try {
+            plan = AttributePlan.parse(parameters.text("plan").orElse(""));
+        } catch (IllegalArgumentException _) {
+            throw ApiException.badRequest(
+                    "invalid plan: expected the attributePlan that /api/changes returns with"
+                            + " quick=true");
+        }
+        return answer(
+                parameters, caller, current, session -> plan.read(session, current, baseline));
+    }
+
+    ServiceMap map(Parameters parameters, Caller caller) throws ApiException, InterruptedException {
+        boolean calls = parameters.bool("calls", true);
+        boolean links = parameters.bool("links", true);
+        DiagnosisFilter traces = mapSelection(parameters, caller);
+        return answer(
+                parameters,
+                caller,
+                traces,
+                session -> {
+                    MapBuilder map = new MapBuilder(session, traces);
+                    if (calls) {
+                        map.addCalls(session.now());
+                    }
+                    if (links) {
+                        map.addLinks();
+                    }
+                    return map.build();
+                });
+    }
+
+    /** Read and limited as a metrics query, but in whole seconds, as on the other UI pages. */
+    private DiagnosisFilter mapSelection(Parameters parameters, Caller caller) throws ApiException {
+        MetricsParameters parsed =
+                api.metrics(parameters.with("q", parameters.text("q").orElse("{ }")), true, caller);
+        return DiagnosisFilter.of(
+                parsed.query(),
+                parsed.axis().startNanos() / SECOND,
+                parsed.axis().endNanos() / SECOND);
+    }
+
+    /** Makes an answer from some traces. */
+    @FunctionalInterface
+    private interface Answering<T> {
+        T answer(DiagnosisSession session) throws InterruptedException;
+    }
+
+    /** Makes an answer within the time limit of a search. */
+    private <T> T answer(
+            Parameters parameters, Caller caller, DiagnosisFilter selection, Answering<T> answering)
+            throws ApiException, InterruptedException {
+        boolean shared = parameters.bool("shared", false);
+        QueryContext context = api.query(caller, Operation.SEARCH, selection.query());
+        Instant now = api.clock().instant();
+        return api.frontend()
+                .diagnose(
+                        context,
+                        queries ->
+                                answering.answer(
+                                        new DiagnosisSession(
+                                                queries,
+                                                now,
+                                                DiagnosisSession.Limits.DEFAULT,
+                                                shared)));
+    }
+
+    /** Query and time range are read and limited as those of a search. */
+    private DiagnosisFilter selection(Parameters parameters, Caller caller) throws ApiException {
+        SearchParameters parsed =
+                api.search(parameters.timeRange().with("q", parameters.params().get("q")), caller);
+        return DiagnosisFilter.of(
+                parsed.query().orElse(""),
+                parsed.window().startSeconds(),
+                parsed.window().endSeconds());
+    }
+
+    /** By default the time before; with a query of its own, the same time. */
+    private DiagnosisFilter baseline(Parameters parameters, DiagnosisFilter current, Caller caller)
+            throws ApiException {
+        Optional<String> ownQuery = parameters.text("baselineQ");
+        String query =
+                ownQuery.isEmpty()
+                        ? current.query()
+                        : part("baselineQ", Parameters.NONE.with("q", ownQuery.get()), caller)
+                                .query();
+        String ownStart = parameters.text("baselineStart").orElse("");
+        String ownEnd = parameters.text("baselineEnd").orElse("");
+        if (!ownStart.isEmpty() || !ownEnd.isEmpty()) {
+            Parameters times = Parameters.NONE.with("start", ownStart).with("end", ownEnd);
+            DiagnosisFilter range = part("baselineStart or baselineEnd", times, caller);
+            return new DiagnosisFilter(query, range.startSeconds(), range.endSeconds());
+        }
+        long start = current.startSeconds();
+        long end = current.endSeconds();
+        return ownQuery.isPresent()
+                ? new DiagnosisFilter(query, start, end)
+                : new DiagnosisFilter(
+                        query, Math.max(0, 2 * start - end - 1), Math.max(0, start - 1));
+    }
+
+    /** Reads parameters of the baseline, whose errors must not look like those of {@code q}. */
+    private DiagnosisFilter part(String names, Parameters parameters, Caller caller)
+            throws ApiException {
+        try {
+            return selection(parameters, caller);
+        } catch (ApiException | TraceQlException e) {
+            throw ApiException.badRequest("invalid " + names + ": " + e.getMessage());
+        }
+    }
+
+    private static long stepSeconds(Parameters parameters, DiagnosisFilter selection)
+            throws ApiException {
+        long range = Math.max(1, selection.endSeconds() - selection.startSeconds());
+        boolean isNumber = parameters.text("step").orElse("").chars().allMatch(Character::isDigit);
+        long step =
+                isNumber
+                        ? parameters.number("step", Integer.MAX_VALUE, 0)
+                        : parameters.duration("step").orElseThrow().toSeconds();
+        return step <= 0
+                ? Math.ceilDiv(range, DEFAULT_STEPS)
+                : Math.max(step, Math.ceilDiv(range, MAX_STEPS));
+    }
+}

@@ -1,0 +1,47 @@
+package io.tempo.querier.api;
+
+import com.linecorp.armeria.common.HttpResponse;
+
+import io.tempo.core.config.QueryFrontendConfig;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.querier.api.request.ApiException;
+import io.tempo.querier.api.request.MetricsParameters;
+import io.tempo.querier.api.request.SearchParameters;
+
+/**
+ * {@code /api/query/explain}: does what a search or a metrics query would do, and answers what was
+ * looked at for it, what was left out, and why. A metrics query is one over intervals, or with
+ * {@code instant=true} over the whole time.
+ */
+final class ExplainApi {
+
+    private final SearchApi search;
+    private final MetricsApi metrics;
+    private final QueryFrontendConfig config;
+
+    ExplainApi(SearchApi search, MetricsApi metrics, QueryFrontendConfig config) {
+        this.search = search;
+        this.metrics = metrics;
+        this.config = config;
+    }
+
+    HttpResponse explain(ApiCall call) throws Exception {
+        String query = MetricsParameters.queryText(call.parameters());
+        // A search reads only q, and would otherwise run unfiltered.
+        Parameters parameters = call.parameters().with("q", query);
+        boolean instant = parameters.bool("instant", false);
+        Explained explained =
+                isMetrics(query)
+                        ? metrics.explained(parameters, instant, call.caller())
+                        : search.explained(parameters, call.caller());
+        return explained.report(call.format());
+    }
+
+    private boolean isMetrics(String query) throws ApiException {
+        if (query.isEmpty()) {
+            return false;
+        }
+        SearchParameters.checkSize(query, config);
+        return TraceQl.parse(query).isMetrics();
+    }
+}

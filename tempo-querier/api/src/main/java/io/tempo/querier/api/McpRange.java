@@ -1,0 +1,76 @@
+package io.tempo.querier.api;
+
+import io.tempo.core.model.PrometheusDuration;
+import io.tempo.querier.api.mcp.Tool;
+import io.tempo.querier.api.request.ApiException;
+import io.tempo.querier.api.request.Parameters;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The time range in the arguments of a tool. Times may be relative, because a model seldom knows
+ * the time.
+ */
+record McpRange(Instant start, Instant end) {
+
+    private static final Duration DEFAULT_LENGTH = Duration.ofHours(1);
+    private static final String AGO = "now-";
+
+    /** The arguments of a tool that has a query, a range, and maybe others. */
+    static List<Tool.Argument> arguments(Tool.Argument query, Tool.Argument... others) {
+        List<Tool.Argument> all = new ArrayList<>(List.of(query));
+        all.add(
+                Tool.Argument.optional(
+                        "start",
+                        "beginning of the time range, such as now-15m or 2026-01-31T10:00:00Z"));
+        all.add(Tool.Argument.optional("end", "end of the time range; now if left out"));
+        all.add(
+                Tool.Argument.optional(
+                        "since",
+                        "instead of start, the length of the range, such as 5m; 1h if left out"));
+        all.addAll(List.of(others));
+        return all;
+    }
+
+    static McpRange of(Map<String, String> arguments, Instant now) throws ApiException {
+        Instant end = time(arguments, "end", now).orElse(now);
+        Duration length =
+                Parameters.NONE
+                        .with("since", arguments.get("since"))
+                        .since(Duration.ofSeconds(end.getEpochSecond()))
+                        .orElse(DEFAULT_LENGTH);
+        return new McpRange(time(arguments, "start", now).orElse(end.minus(length)), end);
+    }
+
+    /** As the parameters of a search, whose window is of whole seconds and includes its end. */
+    Parameters inSeconds() {
+        return Parameters.NONE
+                .with("start", start.getEpochSecond())
+                .with("end", end.getEpochSecond());
+    }
+
+    /** An argument in RFC 3339, or {@code now}, or such as {@code now-15m}. */
+    static Optional<Instant> time(Map<String, String> arguments, String name, Instant now)
+            throws ApiException {
+        return Parameters.NONE
+                .with(name, arguments.get(name))
+                .value(
+                        name,
+                        "expected now-15m or a time in RFC 3339 such as 2026-01-31T10:00:00Z",
+                        text -> time(text, now),
+                        time -> time.getEpochSecond() >= 0);
+    }
+
+    private static Instant time(String text, Instant now) {
+        if (text.startsWith(AGO)) {
+            return now.minus(PrometheusDuration.parse(text.substring(AGO.length())));
+        }
+        return text.equals("now") ? now : OffsetDateTime.parse(text).toInstant();
+    }
+}

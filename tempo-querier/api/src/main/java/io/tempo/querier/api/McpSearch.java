@@ -1,0 +1,101 @@
+package io.tempo.querier.api;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.tempopb.SearchResponse;
+import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.TraceQlException;
+import io.tempo.querier.api.mcp.Tool;
+import io.tempo.querier.api.request.ApiException;
+import io.tempo.querier.api.request.Parameters;
+import io.tempo.querier.api.response.JsonTrees;
+import io.tempo.querier.api.response.Reply;
+import io.tempo.querier.frontend.PartialAnswers;
+import io.tempo.querier.frontend.context.Caller;
+
+import java.time.Clock;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** The tool {@code traceql-search}. It takes what the web UI's search field takes. */
+final class McpSearch {
+
+    private final SearchApi search;
+    private final TextApi text;
+    private final Clock clock;
+
+    McpSearch(SearchApi search, TextApi text, Clock clock) {
+        this.search = search;
+        this.text = text;
+        this.clock = clock;
+    }
+
+    Tool<Caller> tool() {
+        return new Tool<>(
+                "traceql-search",
+                "Finds traces with a TraceQL query. Gives the newest that match, each with"
+                        + " some of the spans that matched, and if it failed with its cause."
+                        + " A trace with errors has an outcome: failed, refused, cancelled,"
+                        + " handled, undecided, or background if it is no request.",
+                McpRange.arguments(
+                        Tool.Argument.required(
+                                "query",
+                                "TraceQL, such as { status = error }; or plain words, an"
+                                        + " order's number or a log line with a trace id"),
+                        McpForm.FULL.argument()),
+                this::run);
+    }
+
+    private Tool.Content run(Map<String, String> arguments, Caller caller)
+            throws ApiException, InterruptedException {
+        String typed = arguments.get("query");
+        McpForm form = McpForm.FULL.unlessIn(arguments);
+        Parameters range = McpRange.of(arguments, clock.instant()).inSeconds();
+        TextApi.Interpretation meant = text.interpret(typed, range, caller);
+        // A metrics query would find the spans that it computes from, which nobody means.
+        if (parse(meant).isMetrics()) {
+            throw ApiException.badRequest(
+                    "this is a metrics query: use traceql-metrics-instant or"
+                            + " traceql-metrics-range");
+        }
+        if (meant.traceStartSeconds().isPresent()) {
+            Instant start = Instant.ofEpochSecond(meant.traceStartSeconds().getAsLong());
+            range = new McpRange(start, start.plusSeconds(1)).inSeconds();
+        }
+        Parameters parameters =
+                range.with("q", DetailsHint.addedTo(meant.query()))
+                        .with("spss", form == McpForm.SHORT ? "1" : "");
+        Reply<SearchResponse> reply = search.search(parameters, caller, PartialAnswers.unwanted());
+        List<String> notes = new ArrayList<>(meant.notes());
+        if (!meant.query().equals(typed)) {
+            notes.addFirst("The query was " + meant.query());
+        }
+        if (reply.message().getTracesCount() == 0) {
+            TextApi.Suggestions advice = text.suggest(meant.query(), range, caller);
+            notes.addAll(advice.notes());
+            advice.alternatives().forEach(alternative -> notes.add(alternative.text()));
+        }
+        ObjectNode answer = JsonTrees.of(reply.message());
+        if (!notes.isEmpty()) {
+            notes.forEach(answer.putArray("notes")::add);
+        }
+        return form.content(
+                "search-results",
+                answer,
+                "Narrow the query or the time range, or select fewer attributes.");
+    }
+
+    /** Parses a query; the error has the correction, if there is one. */
+    static Query parse(TextApi.Interpretation meant) throws ApiException {
+        try {
+            return TraceQl.parseAndValidate(meant.query());
+        } catch (TraceQlException e) {
+            String correction = meant.correction().orElseThrow(() -> e);
+            throw ApiException.badRequest(e.getMessage() + ". Did you mean " + correction + "?");
+        }
+    }
+}

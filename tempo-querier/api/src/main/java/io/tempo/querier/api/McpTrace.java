@@ -1,0 +1,93 @@
+package io.tempo.querier.api;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.cause.TraceDetails;
+import io.tempo.core.otlp.OtlpException;
+import io.tempo.core.tempopb.TraceByIDResponse;
+import io.tempo.core.tempopb.TraceCause;
+import io.tempo.querier.api.mcp.Tool;
+import io.tempo.querier.api.request.ApiException;
+import io.tempo.querier.api.request.LogRecordForm;
+import io.tempo.querier.api.request.Parameters;
+import io.tempo.querier.api.request.TraceFilter;
+import io.tempo.querier.api.response.JsonTrees;
+import io.tempo.querier.api.response.LlmFormat;
+import io.tempo.querier.api.response.TraceBody;
+import io.tempo.querier.frontend.context.Caller;
+import io.tempo.querier.job.TraceColumns;
+
+import java.util.List;
+import java.util.Map;
+
+/** The tool that gives a language model one trace. */
+final class McpTrace {
+
+    private static final String ADVICE =
+            "Call get-trace again with a query that selects the spans you need, such as { name ="
+                    + " \"SELECT\" && duration > 10ms }, { span:parentID = \"…\" }, or { span:id ="
+                    + " \"…\" } for the long texts of one span.";
+
+    private final TraceApi traces;
+
+    McpTrace(TraceApi traces) {
+        this.traces = traces;
+    }
+
+    Tool<Caller> tool() {
+        return new Tool<>(
+                "get-trace",
+                "Gives a trace by its id: its spans with their attributes, and the cause if it"
+                        + " failed. Of a large trace it gives the failed and the longest spans.",
+                List.of(
+                        Tool.Argument.required("trace_id", "up to 32 hexadecimal digits"),
+                        Tool.Argument.optional(
+                                "query",
+                                "only the spans that match this TraceQL filter, such as { duration"
+                                        + " > 100ms }"),
+                        McpForm.FULL.argument()),
+                this::trace);
+    }
+
+    private Tool.Content trace(Map<String, String> arguments, Caller caller)
+            throws ApiException, InterruptedException, OtlpException {
+        TraceFilter filter = TraceFilter.parse(Parameters.NONE.with("q", arguments.get("query")));
+        String id = arguments.get("trace_id");
+        TraceByIDResponse response = traces.v2(id, LogRecordForm.AS_STORED, caller);
+        if (response.getTrace().getResourceSpansCount() == 0) {
+            throw ApiException.badRequest(
+                    "there is no trace "
+                            + Parameters.quoted(id)
+                            + (response.getMessage().isEmpty()
+                                    ? ""
+                                    : ": " + response.getMessage()));
+        }
+        // Of the whole trace, whatever the filter leaves.
+        TraceDetails details = TraceColumns.detailsOf(response.getTrace().toByteArray());
+        ObjectNode spans = LlmFormat.trace(filtered(response, filter));
+        if (spans.isEmpty()) {
+            spans.put("message", "no span of the trace matches the query");
+        }
+
+        McpForm form = McpForm.FULL.unlessIn(arguments);
+        ObjectNode answer = form.apply(JsonTrees.of(details.toProto()).setAll(spans));
+        ShortTrace.shorten(
+                answer,
+                details.cause().map(TraceCause::getSpanID).stream().toList(),
+                form.maxBytes());
+        return form.limited("trace", answer, ADVICE);
+    }
+
+    private static TraceByIDResponse filtered(TraceByIDResponse response, TraceFilter filter) {
+        TracesData whole =
+                TracesData.newBuilder()
+                        .addAllResourceSpans(response.getTrace().getResourceSpansList())
+                        .build();
+        TracesData kept =
+                filter.equals(TraceFilter.ALL) ? whole : filter.apply(whole).orElse(whole);
+        return response.toBuilder()
+                .setTrace(TraceBody.trace(LogRecordForm.EVENTS.apply(kept, filter.filter(), false)))
+                .build();
+    }
+}

@@ -1,0 +1,206 @@
+package io.tempo.querier.api;
+
+import com.google.protobuf.Message;
+import com.linecorp.armeria.common.HttpResponse;
+
+import io.tempo.core.model.GoDuration;
+import io.tempo.core.tempopb.PartialStatus;
+import io.tempo.core.tempopb.QueryInstantResponse;
+import io.tempo.core.tempopb.QueryRangeResponse;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.metrics.Series;
+import io.tempo.querier.api.request.ApiException;
+import io.tempo.querier.api.request.MetricsParameters;
+import io.tempo.querier.api.request.Parameters;
+import io.tempo.querier.api.response.Reply;
+import io.tempo.querier.api.response.ResponseFormat;
+import io.tempo.querier.frontend.MetricsAnswer;
+import io.tempo.querier.frontend.PartialAnswers;
+import io.tempo.querier.frontend.context.Caller;
+import io.tempo.querier.frontend.context.Explanation;
+import io.tempo.querier.frontend.context.QueryContext;
+import io.tempo.querier.frontend.context.QueryContext.Operation;
+import io.tempo.querier.job.SeriesTask;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** {@code /api/metrics/query_range} and {@code /api/metrics/query}, and their streams. */
+final class MetricsApi {
+
+    private final ApiContext api;
+
+    MetricsApi(ApiContext api) {
+        this.api = api;
+    }
+
+    /** Always answers in JSON, whatever is accepted, as clients expect. */
+    HttpResponse serve(ApiCall call, boolean instant) throws Exception {
+        Parameters parameters = call.parameters();
+        Caller caller = call.caller();
+        if (parameters.bool(Explained.PARAMETER, false)) {
+            return explained(parameters, instant, caller).response(ResponseFormat.JSON);
+        }
+        Reply<? extends Message> reply = whole(parameters, instant, caller);
+        return ResponseFormat.JSON.response(call.withRequestedMetrics(reply, ResponseFormat.JSON));
+    }
+
+    /** Answers, and reports what was looked at. */
+    Explained explained(Parameters parameters, boolean instant, Caller caller)
+            throws ApiException, InterruptedException {
+        MetricsParameters question = api.metrics(parameters, instant, caller);
+        QueryReport report =
+                new QueryReport(question.axis().startNanos(), question.axis().endNanos());
+        Reply<? extends Message> reply = whole(question, caller, report);
+        return new Explained(
+                reply,
+                report.toJson(
+                        QueryOutline.of(TraceQl.parse(question.query())), settings(question)));
+    }
+
+    /** The answer of a range query or an instant query, without partial ones. */
+    Reply<? extends Message> whole(Parameters parameters, boolean instant, Caller caller)
+            throws ApiException, InterruptedException {
+        return whole(api.metrics(parameters, instant, caller), caller, Explanation.NONE);
+    }
+
+    private Reply<? extends Message> whole(
+            MetricsParameters question, Caller caller, Explanation explanation)
+            throws InterruptedException {
+        MetricsAnswer answer = ask(question, caller, PartialAnswers.unwanted(), explanation);
+        return question.instant() ? instantReply(answer) : rangeReply(answer, question);
+    }
+
+    /**
+     * Answers with a value for each interval; partial answers have the values of intervals that are
+     * complete and that earlier ones did not have.
+     */
+    Reply<QueryRangeResponse> range(
+            Parameters parameters, Caller caller, PartialAnswers<QueryRangeResponse> partial)
+            throws ApiException, InterruptedException {
+        MetricsParameters question = api.metrics(parameters, false, caller);
+        Growth growth = new Growth(question.axis().intervals());
+        return rangeReply(
+                ask(question, caller, partial.from(growth::message), Explanation.NONE), question);
+    }
+
+    private static Reply<QueryRangeResponse> rangeReply(
+            MetricsAnswer answer, MetricsParameters question) {
+        return new Reply<>(
+                message(answer, 0, answer.axis().intervals(), question.exact()),
+                answer.work().unreadable());
+    }
+
+    /** Answers with one value for the whole time; partial answers have none yet. */
+    Reply<QueryInstantResponse> instant(
+            Parameters parameters, Caller caller, PartialAnswers<QueryInstantResponse> partial)
+            throws ApiException, InterruptedException {
+        MetricsParameters question = api.metrics(parameters, true, caller);
+        return instantReply(
+                ask(question, caller, partial.from(MetricsApi::withoutSeries), Explanation.NONE));
+    }
+
+    private static Reply<QueryInstantResponse> instantReply(MetricsAnswer answer) {
+        QueryInstantResponse.Builder response = withoutSeries(answer).toBuilder();
+        for (Series series : answer.series()) {
+            response.addSeries(series.toInstantSeries());
+        }
+        warning(answer)
+                .ifPresent(text -> response.setStatus(PartialStatus.PARTIAL).setMessage(text));
+        return new Reply<>(response.build(), answer.work().unreadable());
+    }
+
+    private static QueryInstantResponse withoutSeries(MetricsAnswer answer) {
+        return QueryInstantResponse.newBuilder()
+                .setMetrics(SearchApi.metrics(answer.work()))
+                .build();
+    }
+
+    private static List<String> settings(MetricsParameters question) {
+        List<String> settings = new ArrayList<>();
+        settings.add(
+                question.instant()
+                        ? "one value for the whole window"
+                        : question.axis().intervals()
+                                + " intervals of "
+                                + GoDuration.format(question.axis().stepNanos()));
+        if (question.maxExemplars() > 0) {
+            settings.add("at most " + question.maxExemplars() + " exemplars");
+        }
+        if (question.maxSeries() > 0) {
+            settings.add("at most " + question.maxSeries() + " series");
+        }
+        return settings;
+    }
+
+    private MetricsAnswer ask(
+            MetricsParameters question,
+            Caller caller,
+            PartialAnswers<MetricsAnswer> partial,
+            Explanation explanation)
+            throws InterruptedException {
+        QueryContext query = api.query(caller, Operation.METRICS, question.query(), explanation);
+        SeriesTask task =
+                new SeriesTask(question.query(), question.request(api.frontend().maxAnswerBytes()));
+        return api.frontend().metrics(query, task, question.maxSeries(), partial);
+    }
+
+    /** What of a growing answer has been sent: it grows towards the past. */
+    private static final class Growth {
+
+        private int sentFrom;
+
+        Growth(int intervals) {
+            sentFrom = intervals;
+        }
+
+        QueryRangeResponse message(MetricsAnswer soFar) {
+            int to = sentFrom;
+            sentFrom = Math.min(to, soFar.fromInterval());
+            return MetricsApi.message(soFar, sentFrom, to, false);
+        }
+    }
+
+    private static QueryRangeResponse message(
+            MetricsAnswer answer, int from, int to, boolean overall) {
+        QueryRangeResponse.Builder response =
+                QueryRangeResponse.newBuilder().setMetrics(SearchApi.metrics(answer.work()));
+        if (from < to) {
+            for (Series series : answer.series()) {
+                var message = series.toTimeSeries(answer.axis(), from, to).toBuilder();
+                if (overall) {
+                    series.overall().ifPresent(message::setOverall);
+                }
+                if (message.getSamplesCount() > 0) {
+                    response.addSeries(message);
+                }
+            }
+        }
+        warning(answer)
+                .ifPresent(text -> response.setStatus(PartialStatus.PARTIAL).setMessage(text));
+        return response.build();
+    }
+
+    private static Optional<String> warning(MetricsAnswer answer) {
+        List<String> all = new ArrayList<>(answer.warnings());
+        if (answer.truncated()) {
+            all.addFirst(truncated(answer));
+        }
+        // Grafana shows the message, but not the header that has the same.
+        List<String> missing = answer.work().unreadable();
+        if (!missing.isEmpty()) {
+            String more = missing.size() > 1 ? " (and " + (missing.size() - 1) + " more)" : "";
+            all.add("Data is missing: " + missing.getFirst() + more);
+        }
+        return all.isEmpty() ? Optional.empty() : Optional.of(String.join(". ", all));
+    }
+
+    /** Clients look for how this begins. */
+    private static String truncated(MetricsAnswer answer) {
+        return "Response exceeds maximum series limit of "
+                + answer.series().size()
+                + " (metrics.max_response_series): other series are left out, and values of these"
+                + " may be too low. Group by fewer attributes, or filter";
+    }
+}

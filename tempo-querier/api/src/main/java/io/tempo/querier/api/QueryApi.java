@@ -1,0 +1,210 @@
+package io.tempo.querier.api;
+
+import com.google.protobuf.Message;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.encoding.StreamEncoderFactory;
+import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.ServerBuilder;
+import com.linecorp.armeria.server.encoding.EncodingService;
+import com.linecorp.armeria.server.grpc.GrpcService;
+import com.linecorp.armeria.server.grpc.GrpcServiceBuilder;
+
+import io.grpc.ServerServiceDefinition;
+import io.tempo.core.config.QueryFrontendConfig;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.server.Access;
+import io.tempo.core.server.OwnLengthLimit;
+import io.tempo.core.server.PlainText;
+import io.tempo.querier.api.request.ApiException;
+import io.tempo.querier.api.request.Parameters;
+import io.tempo.querier.api.request.QueryLimits;
+import io.tempo.querier.api.response.JsonTrees;
+import io.tempo.querier.api.response.ResponseFormat;
+import io.tempo.querier.frontend.PartialAnswers;
+import io.tempo.querier.frontend.QueryFrontend;
+import io.tempo.querier.frontend.context.Caller;
+
+import java.time.Clock;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** The public query API over HTTP. */
+public final class QueryApi implements AutoCloseable {
+
+    private static final int MIN_BYTES_TO_COMPRESS = 1024;
+
+    private static final int MAX_PLATFORM_THREADS = 128;
+
+    /**
+     * Merging and encoding an answer can take seconds. On a virtual thread that would keep a
+     * carrier from ingest, so only the excess of a flood, which mostly waits, runs on those.
+     */
+    private final ExecutorService threads =
+            new ThreadPoolExecutor(
+                    0,
+                    MAX_PLATFORM_THREADS,
+                    1,
+                    TimeUnit.MINUTES,
+                    new SynchronousQueue<>(),
+                    Thread.ofPlatform().daemon().name("api-", 0).factory(),
+                    (request, pool) -> {
+                        if (pool.isShutdown()) {
+                            throw new RejectedExecutionException("the query API has stopped");
+                        }
+                        Thread.ofVirtual().name("api").start(request);
+                    });
+
+    private final ApiHandler handler;
+    private final TraceApi traces;
+    private final SearchApi search;
+    private final TagApi tags;
+    private final MetricsApi metrics;
+    private final ExplainApi explain;
+    private final TextApi text;
+    private final TraceDiffApi differences;
+    private final CauseApi causes;
+    private final DiagnosisApi diagnosis;
+    private final Optional<McpApi> mcp;
+    private final StreamingApi streaming;
+
+    /**
+     * An API.
+     *
+     * @param limits what a tenant's queries may do now
+     */
+    public QueryApi(
+            QueryFrontend frontend,
+            QueryFrontendConfig config,
+            Function<TenantId, QueryLimits> limits,
+            Clock clock) {
+        ApiContext api = new ApiContext(frontend, config, limits, clock);
+        this.handler = new ApiHandler(threads, api);
+        this.traces = new TraceApi(api);
+        this.search = new SearchApi(api);
+        this.tags = new TagApi(api);
+        this.metrics = new MetricsApi(api);
+        this.explain = new ExplainApi(search, metrics, config);
+        this.text = new TextApi(search, tags, traces, api);
+        this.differences = new TraceDiffApi(traces);
+        this.causes = new CauseApi(traces, frontend);
+        this.diagnosis = new DiagnosisApi(api);
+        McpTools tools = new McpTools(differences, tags, clock);
+        this.mcp =
+                config.mcpServer().enabled()
+                        ? Optional.of(
+                                new McpApi(tools.all(search, metrics, text, traces, diagnosis)))
+                        : Optional.empty();
+        this.streaming = new StreamingApi(threads, api, search, tags, metrics);
+    }
+
+    /**
+     * Adds the endpoints to a server.
+     *
+     * @param prefix what their paths begin with; may be ""
+     */
+    public void register(ServerBuilder server, String prefix) {
+        String api = prefix + "/api";
+        server.service(
+                api + "/echo",
+                Access.READ.apply((ctx, request) -> PlainText.of(HttpStatus.OK, "echo\n")));
+        add(server, api + "/traces/{traceID}", traces::v1);
+        add(server, api + "/v2/traces/diff", differences::diff);
+        HttpService ofSent = handler.service(causes::ofSent);
+        server.service(api + "/v2/traces/cause", new OwnLengthLimit(Access.READ.apply(ofSent)));
+        add(server, api + "/v2/traces/{traceID}", traces::v2);
+        add(server, api + "/v2/traces/{traceID}/cause", causes::ofStored);
+        add(server, api + "/v2/traces/{traceID}/outline", traces::outline, List.of(new FastGzip()));
+        add(server, api + "/search", search::search);
+        add(server, api + "/errors", page(diagnosis::errors));
+        add(server, api + "/errors/{group}", page(diagnosis::impact));
+        add(server, api + "/changes", page(diagnosis::changes));
+        add(server, api + "/changes/attributes", page(diagnosis::changedAttributes));
+        add(server, api + "/sampling", page(diagnosis::sampling));
+        add(server, api + "/settled", page(diagnosis::settled));
+        add(server, api + "/requests", page(diagnosis::requests));
+        add(server, api + "/incidents", page(diagnosis::incidents));
+        add(server, api + "/incidents/{id}", page(diagnosis::incident));
+        add(server, api + "/map", page(diagnosis::map));
+        add(server, api + "/query/explain", explain::explain);
+        add(server, api + "/query/interpret", text::interpret);
+        add(server, api + "/query/suggest", text::suggest);
+        add(server, api + "/metrics/query_range", call -> metrics.serve(call, false));
+        add(server, api + "/metrics/query", call -> metrics.serve(call, true));
+        add(server, api + "/search/tags", whole(tags::namesV1));
+        add(server, api + "/v2/search/tags", whole(tags::namesV2));
+        add(server, "regex:^" + api + "/search/tag/(?<tagName>.+)/values$", whole(tags::valuesV1));
+        add(server, "regex:^" + api + "/v2/search/tag/(?<tagName>.+)/values$", tags::valuesV2);
+        // Not compressed: a stream's events must not wait for each other.
+        mcp.ifPresent(
+                m -> server.service(api + "/mcp", Access.MCP.apply(handler.service(m::serve))));
+    }
+
+    /**
+     * Adds the streaming gRPC service to a server.
+     *
+     * @param prefix as of {@link #register}: browsers find it there, too
+     */
+    public void registerStreams(ServerBuilder server, String prefix) {
+        ServerServiceDefinition methods = streaming.bindService();
+        GrpcServiceBuilder service =
+                GrpcService.builder().jsonMarshallerFactory(StrictJson::of).addService(methods);
+        if (!prefix.isEmpty()) {
+            service.addService(prefix + "/" + methods.getServiceDescriptor().getName(), methods);
+        }
+        server.service(service.build(), Access.READ);
+    }
+
+    /** Makes what a page of the web UI shows. */
+    private interface Report {
+        Record of(Parameters parameters, Caller caller) throws ApiException, InterruptedException;
+    }
+
+    private static ApiHandler.Endpoint page(Report report) {
+        return call ->
+                ResponseFormat.json(
+                        JsonTrees.of(report.of(call.parameters(), call.caller())), List.of());
+    }
+
+    private static <M extends Message> ApiHandler.Endpoint whole(ApiQuery<M> question) {
+        return call ->
+                call.format()
+                        .response(
+                                question.ask(
+                                        call.parameters(),
+                                        call.caller(),
+                                        PartialAnswers.unwanted()));
+    }
+
+    private void add(ServerBuilder server, String path, ApiHandler.Endpoint endpoint) {
+        add(server, path, endpoint, StreamEncoderFactory.all());
+    }
+
+    private void add(
+            ServerBuilder server,
+            String path,
+            ApiHandler.Endpoint endpoint,
+            List<StreamEncoderFactory> encoders) {
+        HttpService service = Access.READ.apply(handler.service(endpoint));
+        server.service(
+                path,
+                service.decorate(
+                        EncodingService.builder()
+                                .encoderFactories(encoders)
+                                // Its default leaves out protobuf, and JSON without a charset.
+                                .encodableContentTypes(type -> true)
+                                .minBytesToForceChunkedEncoding(MIN_BYTES_TO_COMPRESS)
+                                .newDecorator()));
+    }
+
+    @Override
+    public void close() {
+        mcp.ifPresent(McpApi::close);
+        threads.shutdownNow();
+    }
+}

@@ -1,0 +1,181 @@
+package io.tempo.querier.api;
+
+import com.linecorp.armeria.common.HttpResponse;
+
+import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.core.tempopb.SearchMetrics;
+import io.tempo.core.tempopb.SearchResponse;
+import io.tempo.core.tempopb.TraceSearchMetadata;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.querier.api.request.ApiException;
+import io.tempo.querier.api.request.Parameters;
+import io.tempo.querier.api.request.QueryLimits;
+import io.tempo.querier.api.request.SearchParameters;
+import io.tempo.querier.api.response.Reply;
+import io.tempo.querier.api.response.ResponseFormat;
+import io.tempo.querier.frontend.PartialAnswers;
+import io.tempo.querier.frontend.SearchAnswer;
+import io.tempo.querier.frontend.context.Caller;
+import io.tempo.querier.frontend.context.Explanation;
+import io.tempo.querier.frontend.context.QueryContext;
+import io.tempo.querier.frontend.context.QueryContext.Operation;
+import io.tempo.querier.frontend.context.QueryWork;
+import io.tempo.querier.job.SearchTask;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** {@code /api/search}, and its stream. */
+final class SearchApi {
+
+    private final ApiContext api;
+
+    SearchApi(ApiContext api) {
+        this.api = api;
+    }
+
+    HttpResponse search(ApiCall call) throws Exception {
+        Parameters parameters = call.parameters();
+        Caller caller = call.caller();
+        ResponseFormat format = call.format();
+        if (parameters.bool(Explained.PARAMETER, false)) {
+            return explained(parameters, caller).response(format);
+        }
+        SearchParameters search = api.search(parameters, caller);
+        SearchAnswer answer =
+                search(
+                        search,
+                        task(search),
+                        caller,
+                        PartialAnswers.unwanted(),
+                        Explanation.NONE);
+        Reply<SearchResponse> reply = reply(answer, search, caller);
+        return search.cursor().isEmpty()
+                ? format.response(call.withRequestedMetrics(reply, format))
+                : format.response(reply, SearchParameters.CURSOR, "\"" + answer.moment() + '"');
+    }
+
+    /** Answers; partial answers have the best traces found so far. */
+    Reply<SearchResponse> search(
+            Parameters parameters, Caller caller, PartialAnswers<SearchResponse> partial)
+            throws ApiException, InterruptedException {
+        SearchParameters search = api.search(parameters, caller);
+        return reply(search(search, task(search), caller, partial, Explanation.NONE), search, caller);
+    }
+
+    /** Answers, and reports what was looked at. */
+    Explained explained(Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        SearchParameters search = api.search(parameters, caller);
+        SearchTask task = task(search);
+        QueryReport report = new QueryReport(task.startNanos(), task.endNanos());
+        Reply<SearchResponse> reply =
+                reply(search(search, task, caller, PartialAnswers.unwanted(), report), search, caller);
+        List<String> settings =
+                List.of(
+                        "at most "
+                                + search.limit()
+                                + " traces, "
+                                + switch (task.order()) {
+                                    case NEWEST -> "the newest";
+                                    case LONGEST -> "the longest";
+                                    case RANDOM -> "a random sample";
+                                },
+                        "at most " + search.spansPerSpanSet() + " spans shown of each span set");
+        return new Explained(reply, report.toJson(outline(search), settings));
+    }
+
+    private static QueryOutline outline(SearchParameters search) {
+        return search.query()
+                .map(text -> QueryOutline.of(TraceQl.parse(text)))
+                .orElseGet(
+                        () ->
+                                QueryOutline.ofTags(
+                                        search.tags(), search.minDuration(), search.maxDuration()));
+    }
+
+    private Reply<SearchResponse> reply(
+            SearchAnswer answer, SearchParameters search, Caller caller) {
+        return new Reply<>(
+                message(answer, search, api.limits(caller)), answer.work().unreadable());
+    }
+
+    private SearchAnswer search(
+            SearchParameters search,
+            SearchTask task,
+            Caller caller,
+            PartialAnswers<SearchResponse> partial,
+            Explanation explanation)
+            throws InterruptedException {
+        QueryLimits limit = api.limits(caller);
+        String text = search.query().orElseGet(() -> search.tags().toString());
+        QueryContext query = api.query(caller, Operation.SEARCH, text, explanation);
+        PartialAnswers<SearchAnswer> messages =
+                partial.from(soFar -> message(soFar, search, limit));
+        return search.page().isPresent()
+                ? api.frontend().search(query, task, search.page().get().page(), messages)
+                : api.frontend().search(query, task, messages);
+    }
+
+    private SearchTask task(SearchParameters parameters) {
+        return new SearchTask(
+                parameters
+                        .query()
+                        .<SearchTask.Question>map(SearchTask.Question.TraceQlQuery::new)
+                        .orElseGet(
+                                () ->
+                                        new SearchTask.Question.Tags(
+                                                parameters.tags(),
+                                                nanos(parameters.minDuration()),
+                                                nanos(parameters.maxDuration()))),
+                new SearchTask.Limits(
+                        parameters.window().startNanos(),
+                        parameters.window().endNanos(),
+                        parameters.limit(),
+                        parameters.spansPerSpanSet(),
+                        api.frontend().maxAnswerBytes()))
+                .since(parameters.cursor().orElse(0));
+    }
+
+    private static long nanos(Optional<Duration> duration) {
+        return duration.map(Duration::toNanos).orElse(0L);
+    }
+
+    private static SearchResponse message(
+            SearchAnswer answer, SearchParameters search, QueryLimits limit) {
+        boolean details = search.query().map(TraceQl::parse).filter(DetailsHint::isIn).isPresent();
+        SearchResponse.Builder response = SearchResponse.newBuilder();
+        for (TraceMatch match : answer.traces()) {
+            TraceSearchMetadata trace = match.toProto(limit.leftPadTraceIds());
+            response.addTraces(
+                    details
+                            ? trace.toBuilder().setDurationNanos(match.durationNanos()).build()
+                            : trace);
+        }
+        search.page()
+                .flatMap(token -> answer.next().map(token::at))
+                .ifPresent(next -> response.setNextPage(next.text()));
+        if (search.page().isPresent()) {
+            response.setMessage(String.join("; ", answer.work().unreadable()));
+        }
+        return response.setMetrics(metrics(answer.work())).build();
+    }
+
+    static SearchMetrics metrics(QueryWork work) {
+        SearchMetrics.Builder metrics =
+                SearchMetrics.newBuilder()
+                        .setInspectedTraces((int) work.work().traces())
+                        .setInspectedSpans(work.work().spans())
+                        .setInspectedBytes(work.work().bytes())
+                        .setTotalBlocks(work.blocks())
+                        .setTotalBlockBytes(work.blockBytes())
+                        .setTotalJobs(work.jobs())
+                        .setCompletedJobs(work.completedJobs());
+        if (!work.unreadable().isEmpty()) {
+            metrics.putAdditionalMetrics("failedJobs", (long) work.jobs() - work.completedJobs());
+        }
+        return metrics.build();
+    }
+}

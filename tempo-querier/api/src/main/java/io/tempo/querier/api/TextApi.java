@@ -1,0 +1,230 @@
+package io.tempo.querier.api;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.MediaType;
+
+import io.tempo.core.tempopb.SearchResponse;
+import io.tempo.core.tempopb.SearchTagsV2Scope;
+import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.Scope;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.querier.api.request.ApiException;
+import io.tempo.querier.api.request.Parameters;
+import io.tempo.querier.api.request.SearchParameters;
+import io.tempo.querier.api.response.Reply;
+import io.tempo.querier.api.text.Alternatives;
+import io.tempo.querier.api.text.Alternatives.Alternative;
+import io.tempo.querier.api.text.KnownAttributes;
+import io.tempo.querier.api.text.QueryCorrection;
+import io.tempo.querier.api.text.TraceIdText;
+import io.tempo.querier.api.text.TypedText;
+import io.tempo.querier.frontend.PartialAnswers;
+import io.tempo.querier.frontend.context.Caller;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * {@code /api/query/interpret} and {@code /api/query/suggest}: the query that a typed text stands
+ * for, and what to try when a query finds nothing. The web UI, the command line and MCP share them.
+ */
+final class TextApi {
+
+    /** No further alternative is tried after this time: each is a search. */
+    private static final Duration SUGGESTION_TIME = Duration.ofSeconds(5);
+
+    private static final String SCAN_LIMIT = "scan_traces=3000000";
+
+    private static final String PARTIAL_NOTE =
+            "Similar queries were tried on only a part of the time range.";
+
+    private final SearchApi search;
+    private final TagApi tags;
+    private final TraceApi traces;
+    private final ApiContext api;
+
+    /**
+     * What a text stands for.
+     *
+     * @param query the text itself if it is meant as TraceQL, and then perhaps invalid
+     * @param correction a valid query that was probably meant by that
+     * @param traceId in hex, if the text names a trace
+     * @param traceStartSeconds unix time, if that trace exists and has one
+     */
+    record Interpretation(
+            String query,
+            List<String> notes,
+            Optional<String> correction,
+            Optional<String> traceId,
+            OptionalLong traceStartSeconds) {
+
+        static Interpretation of(String query, List<String> notes, Optional<String> correction) {
+            return new Interpretation(
+                    query, notes, correction, Optional.empty(), OptionalLong.empty());
+        }
+    }
+
+    /** Why a query may have found nothing, and other queries. */
+    record Suggestions(List<String> notes, List<Alternative> alternatives) {}
+
+    TextApi(SearchApi search, TagApi tags, TraceApi traces, ApiContext api) {
+        this.search = search;
+        this.tags = tags;
+        this.traces = traces;
+        this.api = api;
+    }
+
+    HttpResponse interpret(ApiCall call) throws ApiException, InterruptedException {
+        Parameters parameters = call.parameters();
+        Interpretation meant =
+                interpret(parameters.text("text").orElse(""), parameters, call.caller());
+        ObjectNode json = JsonNodeFactory.instance.objectNode().put("query", meant.query());
+        meant.notes().forEach(json.putArray("notes")::add);
+        meant.correction().ifPresent(query -> json.put("correction", query));
+        meant.traceId().ifPresent(id -> json.put("traceID", id));
+        meant.traceStartSeconds().ifPresent(seconds -> json.put("traceStart", seconds));
+        return HttpResponse.of(MediaType.JSON, json.toString());
+    }
+
+    HttpResponse suggest(ApiCall call) throws ApiException, InterruptedException {
+        Parameters parameters = call.parameters();
+        Suggestions found = suggest(parameters.text("q").orElse("{ }"), parameters, call.caller());
+        ObjectNode json = JsonNodeFactory.instance.objectNode();
+        found.notes().forEach(json.putArray("notes")::add);
+        ArrayNode suggestions = json.putArray("suggestions");
+        for (Alternative alternative : found.alternatives()) {
+            suggestions
+                    .addObject()
+                    .put("kind", alternative.kind().name().toLowerCase(Locale.ROOT))
+                    .put("query", alternative.query())
+                    .put("leftOut", alternative.leftOut())
+                    .put("text", alternative.text());
+        }
+        return HttpResponse.of(MediaType.JSON, json.toString());
+    }
+
+    /**
+     * Interprets a text.
+     *
+     * @param range has the time range, as for a search
+     */
+    Interpretation interpret(String text, Parameters range, Caller caller)
+            throws ApiException, InterruptedException {
+        SearchParameters.checkSize(text, api.config());
+        if (TypedText.isQuery(text)) {
+            KnownAttributes known = known(QueryCorrection.needsAttributes(text), range, caller);
+            return Interpretation.of(text, List.of(), QueryCorrection.of(text, known));
+        }
+        Optional<TraceIdText> id = TraceIdText.in(text);
+        if (id.isPresent()) {
+            OptionalLong startNanos = traces.startOf(id.get().id(), caller);
+            if (startNanos.isPresent() || id.get().isCertain()) {
+                return ofTraceId(id.get(), startNanos, range, caller);
+            }
+        }
+        TypedText typed = TypedText.of(text, known(TypedText.needsAttributes(text), range, caller));
+        return Interpretation.of(typed.query(), typed.notes(), Optional.empty());
+    }
+
+    private Interpretation ofTraceId(
+            TraceIdText id, OptionalLong startNanos, Parameters range, Caller caller)
+            throws ApiException, InterruptedException {
+        if (startNanos.isEmpty() && finds(id.wordQuery(), range, caller)) {
+            String note = "There is no trace " + id.digits() + ", but some spans mention it.";
+            return Interpretation.of(id.wordQuery(), List.of(note), Optional.empty());
+        }
+        return new Interpretation(
+                id.traceQuery(),
+                List.of(),
+                Optional.empty(),
+                Optional.of(id.id().toHex()),
+                startNanos.stream()
+                        .map(TimeUnit.NANOSECONDS::toSeconds)
+                        .filter(seconds -> seconds > 0)
+                        .findAny());
+    }
+
+    /**
+     * Tries the alternatives of a query, and returns those that find something. A known attribute
+     * in place of an unknown one is proposed in any case.
+     */
+    Suggestions suggest(String text, Parameters range, Caller caller)
+            throws ApiException, InterruptedException {
+        SearchParameters.checkSize(text, api.config());
+        Query query = TraceQl.parseAndValidate(text);
+        Instant deadline = api.clock().instant().plus(SUGGESTION_TIME);
+        Alternatives alternatives = new Alternatives(query, known(true, range, caller));
+        List<String> notes = new ArrayList<>(alternatives.notes());
+        List<Alternative> found = new ArrayList<>();
+        for (Alternative alternative : alternatives.all()) {
+            if (api.clock().instant().isAfter(deadline)) {
+                notes.add("There was no time to try all similar queries.");
+                break;
+            }
+            Reply<SearchResponse> reply = first(withScanLimit(alternative.query()), range, caller);
+            if (reply.message().getTracesCount() > 0) {
+                found.add(alternative);
+            } else if (!reply.unreadable().isEmpty() && !notes.contains(PARTIAL_NOTE)) {
+                notes.add(PARTIAL_NOTE);
+            }
+        }
+        if (found.stream().noneMatch(TextApi::hasKnownAttribute)) {
+            alternatives.all().stream()
+                    .filter(TextApi::hasKnownAttribute)
+                    .findFirst()
+                    .ifPresent(found::addFirst);
+        }
+        return new Suggestions(notes, found);
+    }
+
+    /** An alternative that finds nothing would otherwise scan the whole time range. */
+    private static String withScanLimit(String query) {
+        return TraceQl.parse(query).hints().list().isEmpty()
+                ? query + " with (" + SCAN_LIMIT + ')'
+                : query.substring(0, query.lastIndexOf(')')) + ", " + SCAN_LIMIT + ')';
+    }
+
+    private static boolean hasKnownAttribute(Alternative alternative) {
+        return alternative.kind() == Alternatives.Kind.KNOWN_ATTRIBUTE;
+    }
+
+    private boolean finds(String query, Parameters range, Caller caller)
+            throws ApiException, InterruptedException {
+        return first(query, range, caller).message().getTracesCount() > 0;
+    }
+
+    private Reply<SearchResponse> first(String query, Parameters range, Caller caller)
+            throws ApiException, InterruptedException {
+        Parameters first = range.timeRange().with("q", query).with("limit", 1);
+        return search.search(first, caller, PartialAnswers.unwanted());
+    }
+
+    private KnownAttributes known(boolean areNeeded, Parameters range, Caller caller)
+            throws ApiException, InterruptedException {
+        if (!areNeeded) {
+            return KnownAttributes.NONE;
+        }
+        Map<Scope, List<String>> keys = new EnumMap<>(Scope.class);
+        Parameters all = range.timeRange();
+        for (SearchTagsV2Scope names :
+                tags.namesV2(all, caller, PartialAnswers.unwanted()).message().getScopesList()) {
+            for (Scope scope : Scope.values()) {
+                if (scope.word().equals(names.getName())) {
+                    keys.put(scope, names.getTagsList());
+                }
+            }
+        }
+        return new KnownAttributes(keys);
+    }
+}

@@ -1,0 +1,73 @@
+package io.tempo.querier.api;
+
+import io.tempo.querier.api.response.Failure;
+import io.tempo.querier.api.response.TraceBody;
+import io.tempo.querier.frontend.TraceAnswer;
+import io.tempo.querier.frontend.TraceQuery;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+
+/**
+ * Sends a large trace while it is read. The next page is a query of its own, made when the client
+ * has taken the one before, so a slow client holds one page and no recent data.
+ *
+ * <p>Version 2 reports missing data at its end. Version 1 can report it only in a header, so its
+ * response is aborted if a later page is incomplete.
+ */
+final class TraceStream {
+
+    private static final Logger log = LoggerFactory.getLogger(TraceStream.class);
+
+    /** Reads a page. */
+    interface Pages {
+        TraceAnswer read(TraceQuery query) throws InterruptedException;
+    }
+
+    private final TraceQuery query;
+    private final Pages pages;
+    private final Set<String> messages = new LinkedHashSet<>();
+    private TraceAnswer page;
+
+    /** A stream that begins with the answer to a query. */
+    TraceStream(TraceQuery query, TraceAnswer first, Pages pages) {
+        this.query = query;
+        this.page = first;
+        this.pages = pages;
+    }
+
+    /** Writes all pages; blocks while the client is behind. */
+    void write(TraceBody body, TraceBody.Version version) {
+        body.add(page.trace());
+        messages.addAll(TraceApi.messages(query, page));
+        while (page != null && page.rest().isPresent()) {
+            TraceQuery rest = page.rest().orElseThrow();
+            int known = messages.size();
+            page = null;
+            read(version == TraceBody.Version.V1 ? rest.withMaxBytes(0) : rest);
+            if (version == TraceBody.Version.V1 && messages.size() > known) {
+                String reason = String.join("; ", messages);
+                log.warn("aborting the response for trace {}: {}", query.id().toHex(), reason);
+                throw new CompletionException(new IllegalStateException(reason));
+            }
+            if (page != null) {
+                body.add(page.trace());
+            }
+        }
+        body.finish(messages);
+    }
+
+    private void read(TraceQuery rest) {
+        try {
+            page = pages.read(rest);
+            messages.addAll(TraceApi.messages(query, page));
+        } catch (InterruptedException | RuntimeException e) {
+            Failure failure = Failure.logged("reading trace " + query.id().toHex(), e);
+            messages.add("The newer spans of the trace could not be read: " + failure.message());
+        }
+    }
+}

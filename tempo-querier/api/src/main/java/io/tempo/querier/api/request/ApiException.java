@@ -1,0 +1,38 @@
+package io.tempo.querier.api.request;
+
+import com.linecorp.armeria.common.HttpStatus;
+
+/** An error response: the HTTP status and the message for the client. */
+final class ApiException extends Exception {
+
+    private static final long serialVersionUID = 1L;
+
+    private final transient HttpStatus status;
+
+    ApiException(HttpStatus status, String message) {
+        this(status, message, null);
+    }
+
+    private ApiException(HttpStatus status, String message, Throwable cause) {
+        super(message, cause, false, false);
+        this.status = status;
+    }
+
+    static ApiException badRequest(String message) {
+        return new ApiException(HttpStatus.BAD_REQUEST, message);
+    }
+
+    /**
+     * A parameter has a wrong value.
+     *
+     * @param cause has the message; if its own cause is a {@link
+     *     io.tempo.core.traceql.TraceQlException}, clients can learn where the query is wrong
+     */
+    static ApiException badRequest(IllegalArgumentException cause) {
+        return new ApiException(HttpStatus.BAD_REQUEST, cause.getMessage(), cause.getCause());
+    }
+
+    HttpStatus status() {
+        return status;
+    }
+}

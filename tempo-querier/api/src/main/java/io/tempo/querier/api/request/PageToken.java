@@ -1,0 +1,90 @@
+package io.tempo.querier.api.request;
+
+import com.google.common.io.BaseEncoding;
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import io.tempo.core.jobs.PageTokenMessage;
+import io.tempo.querier.frontend.SearchPage;
+import io.tempo.querier.job.Positions;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What a client holds to get the next page of a search. It has all state, so any frontend can go
+ * on, at any time. It grants nothing: a forged one only gives a page of the caller's own search.
+ *
+ * @param question a hash of what is searched for
+ * @param window that of the first page, so that relative times do not move
+ */
+record PageToken(int question, TimeWindow window, SearchPage page) {
+
+    static final String PARAMETER = "page";
+
+    /** Asks for the first page, and for a token. Strict clients of Tempo refuse unknown fields. */
+    static final String FIRST = "first";
+
+    /**
+     * Reads a token.
+     *
+     * @param question the hash of the search that it came with
+     */
+    static PageToken parse(String text, int question) throws ApiException {
+        PageToken token;
+        try {
+            token = of(PageTokenMessage.parseFrom(BaseEncoding.base64Url().decode(text.strip())));
+        } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
+            throw Parameters.invalid(
+                    PARAMETER, "expected \"first\" or the nextPage of an earlier response", text);
+        }
+        if (token.question != question) {
+            throw ApiException.badRequest(
+                    "invalid page: it belongs to another search; repeat the query that it came"
+                            + " from, or begin with page=first");
+        }
+        return token;
+    }
+
+    private static PageToken of(PageTokenMessage message) {
+        long start = Integer.toUnsignedLong(message.getStartSeconds());
+        long end = Integer.toUnsignedLong(message.getEndSeconds());
+        int count = message.getShownCount();
+        if (end == 0
+                || start > end
+                || count > SearchPage.MAX_SHOWN
+                || count != message.getLowestRanksCount()) {
+            throw new IllegalArgumentException("inconsistent fields");
+        }
+        List<SearchPage.Shown> shown = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            shown.add(new SearchPage.Shown(message.getShown(i), message.getLowestRanks(i)));
+        }
+        SearchPage page =
+                new SearchPage(
+                        message.hasAfter()
+                                ? Optional.of(Positions.decode(message.getAfter()))
+                                : Optional.empty(),
+                        shown);
+        return new PageToken(message.getQuestion(), new TimeWindow(start, end), page);
+    }
+
+    /** The token of another page of the same search. */
+    PageToken at(SearchPage other) {
+        return new PageToken(question, window, other);
+    }
+
+    /** Letters, digits, {@code -} and {@code _}. */
+    String text() {
+        PageTokenMessage.Builder message =
+                PageTokenMessage.newBuilder()
+                        .setQuestion(question)
+                        .setStartSeconds((int) window.startSeconds())
+                        .setEndSeconds((int) window.endSeconds());
+        page.after().map(Positions::encode).ifPresent(message::setAfter);
+        page.shown()
+                .forEach(
+                        shown -> message.addShown(shown.hash()).addLowestRanks(shown.lowestRank()));
+        return BaseEncoding.base64Url().omitPadding().encode(message.build().toByteArray());
+    }
+}

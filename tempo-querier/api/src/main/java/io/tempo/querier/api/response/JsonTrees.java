@@ -1,0 +1,25 @@
+package io.tempo.querier.api.response;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.protobuf.Message;
+
+import io.tempo.core.json.Json;
+
+/** Answers as JSON trees, which can be changed before they are sent. */
+final class JsonTrees {
+
+    private JsonTrees() {}
+
+    static ObjectNode of(Record answer) {
+        return Json.MAPPER.valueToTree(answer);
+    }
+
+    static ObjectNode of(Message answer) {
+        try {
+            return Json.MAPPER.readValue(ProtoJson.print(answer), ObjectNode.class);
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException("JSON that was just printed is malformed", e);
+        }
+    }
+}

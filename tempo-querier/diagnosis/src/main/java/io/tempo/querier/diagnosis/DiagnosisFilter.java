@@ -1,0 +1,229 @@
+package io.tempo.querier.diagnosis;
+
+import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.counts.CountKey;
+import io.tempo.core.counts.CountSpec;
+import io.tempo.core.index.search.IndexPredicate;
+import io.tempo.core.index.search.IndexPredicates;
+import io.tempo.core.traceql.Pipeline;
+import io.tempo.core.traceql.Position;
+import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.SpanRelations;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.TraceQlException;
+import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.facts.scan.ReadWindow;
+
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A TraceQL filter and a time range, which together select the traces of a diagnosis.
+ *
+ * @param query a TraceQL search
+ * @param startSeconds the first second of the range, in Unix time
+ * @param endSeconds the last second of the range, inclusive
+ */
+public record DiagnosisFilter(String query, long startSeconds, long endSeconds) {
+
+    private static final String ALL = "{ }";
+
+    /**
+     * Returns the selection for a query as a user wrote it. A blank query selects all traces. Query
+     * hints are dropped.
+     *
+     * @throws TraceQlException if the text is not a valid search
+     */
+    public static DiagnosisFilter of(String text, long startSeconds, long endSeconds) {
+        if (text.isBlank()) {
+            return new DiagnosisFilter(ALL, startSeconds, endSeconds);
+        }
+        Query query = TraceQl.parseAndValidate(text);
+        if (query.isMetrics()) {
+            Position start = query.body().at();
+            throw new TraceQlException(
+                    TraceQlException.Kind.VALIDATION,
+                    start,
+                    "expected a query that selects traces, got a metrics query");
+        }
+        String body = query.body().text();
+        boolean isAll = body.equals(TraceQl.parse(ALL).body().text());
+        return new DiagnosisFilter(isAll ? ALL : body, startSeconds, endSeconds);
+    }
+
+    /**
+     * Returns a query for the spans in the selected traces that pass a filter, such as <code>
+     * { status = error }</code>.
+     */
+    public DiagnosisFilter spans(String filter) {
+        return spans(filter, "");
+    }
+
+    /**
+     * Returns a query that finds the spans that pass {@code filter} anywhere in the selected
+     * traces, and then applies more pipeline stages to them. If this selection's query has stages
+     * of its own, TraceQL's grammar cannot express that exactly. The result then also has the spans
+     * that this selection's query matches.
+     *
+     * @param stages "", or stages that each begin with {@code |}
+     * @throws TraceQlException if this selection's query cannot be combined with another
+     */
+    public DiagnosisFilter spans(String filter, String stages) {
+        if (isEverything()) {
+            return withQuery(filter + stages);
+        }
+        for (String form : List.of("((%1$s) && %2$s) | %2$s%3$s", "(%s) && (%s%s)")) {
+            String spans = form.formatted(query, filter, stages);
+            if (parses(spans)) {
+                return withQuery(spans);
+            }
+        }
+        throw new TraceQlException(
+                TraceQlException.Kind.UNSUPPORTED,
+                new Position(1, 1, 1),
+                "this query cannot be combined with another: write it as one pipeline, such as"
+                        + " { … } | count() > 1");
+    }
+
+    /**
+     * Returns a query that applies a filter and more stages only to the spans that this selection's
+     * query keeps. If no stage can follow that query, it falls back to {@link #spans(String,
+     * String)}.
+     */
+    public DiagnosisFilter keptSpans(String filter, String stages) {
+        String piped = query + " | " + filter + stages;
+        return parses(piped) ? withQuery(piped) : spans(filter, stages);
+    }
+
+    private static boolean parses(String query) {
+        try {
+            TraceQl.parse(query);
+            return true;
+        } catch (TraceQlException e) {
+            return false;
+        }
+    }
+
+    /**
+     * Selects all traces in a time range, widened by {@link ReadWindow#reachSeconds} at both ends
+     * so that it includes the earlier and later spans of its traces.
+     */
+    public static DiagnosisFilter around(ReadWindow extent) {
+        return new DiagnosisFilter(
+                ALL,
+                Math.max(0, extent.startSecond() - extent.reachSeconds()),
+                Math.min(CountSpec.MAX_SECOND, extent.endSecond() + extent.reachSeconds()));
+    }
+
+    /**
+     * Returns this selection with the query hint that adds each trace's outcome and errors to the
+     * search result. Nothing can be appended to the resulting query.
+     */
+    public DiagnosisFilter with(DetailsHint details) {
+        return withQuery(query + " with (" + details.text() + ")");
+    }
+
+    /** Returns a selection with another query and the same time range. */
+    public DiagnosisFilter withQuery(String other) {
+        return new DiagnosisFilter(other, startSeconds, endSeconds);
+    }
+
+    /** Returns a selection with the same query and another time range, in Unix seconds. */
+    public DiagnosisFilter during(long start, long end) {
+        return new DiagnosisFilter(query, start, end);
+    }
+
+    /**
+     * Returns a time axis for a metrics query that covers this time range in steps of {@code
+     * stepSeconds}.
+     */
+    public TimeAxis axis(long stepSeconds) {
+        long step = TimeUnit.SECONDS.toNanos(stepSeconds);
+        long end = nanos().min() + step * Math.ceilDiv(seconds(), stepSeconds);
+        return new TimeAxis(nanos().min(), end, step, true);
+    }
+
+    /** Returns a time axis for a metrics query that has one interval for the whole time range. */
+    public TimeAxis instant() {
+        return TimeAxis.instant(nanos().min(), nanos().max() + 1);
+    }
+
+    /** Returns the selection of all traces in the same time range. */
+    public DiagnosisFilter everything() {
+        return new DiagnosisFilter(ALL, startSeconds, endSeconds);
+    }
+
+    /** Returns whether the query selects all traces. */
+    public boolean isEverything() {
+        return query.equals(ALL);
+    }
+
+    /**
+     * Returns whether the query can be tested on each block by itself, even for a trace that is
+     * stored in several. This holds for {@code {a}}, which needs one matching span anywhere. It
+     * does not hold for {@code {a} >> {b}}, whose two spans may lie in different blocks.
+     */
+    public boolean isDecidedByFragments() {
+        return SpanRelations.isDecidedByFragments(TraceQl.parseAndValidate(query));
+    }
+
+    /**
+     * Returns simpler queries that can be tested on each block by itself, to narrow down the traces
+     * that may match. For {@code {a} >> {b}}, these are {@code {a}} and {@code {b}}: a matching
+     * trace must pass each of them in some block.
+     */
+    public List<String> ofFragments() {
+        List<Pipeline> filters = SpanRelations.fragmentFilters(TraceQl.parseAndValidate(query));
+        return filters.isEmpty() ? List.of(ALL) : filters.stream().map(Pipeline::text).toList();
+    }
+
+    /**
+     * Returns a condition that indexes can test, so that blocks can be skipped. Every trace that
+     * the query matches has spans in at least one block that meets the condition.
+     */
+    public IndexPredicate ofSomeFragment() {
+        String filter = isDecidedByFragments() ? query : ofFragments().getFirst();
+        return IndexPredicates.of(TraceQl.parseAndValidate(filter));
+    }
+
+    /** Returns the first and the last nanosecond of the time range. */
+    public Bounds nanos() {
+        return new Bounds(
+                TimeUnit.SECONDS.toNanos(startSeconds),
+                TimeUnit.SECONDS.toNanos(endSeconds + 1) - 1);
+    }
+
+    /**
+     * Returns a plan to count traces, requests, errors or spans in this time range, in steps of
+     * {@code stepSeconds}.
+     */
+    public CountSpec plan(long stepSeconds, CountKey.Kind... kinds) {
+        return new CountSpec(startSeconds, endSeconds, stepSeconds, Set.of(kinds));
+    }
+
+    /**
+     * Returns a selection with the same query for the {@code seconds} just before this time range.
+     */
+    public DiagnosisFilter before(long seconds) {
+        return during(Math.max(0, startSeconds - seconds), Math.max(0, startSeconds - 1));
+    }
+
+    /** Returns the length of the time range in seconds; at least 1. */
+    public long seconds() {
+        return Math.max(1, endSeconds - startSeconds);
+    }
+
+    /**
+     * Returns whether a metrics function can be appended to the query that {@link #spans} returns.
+     */
+    public boolean canBeCounted() {
+        return parses("((" + query + ") && { }) | { } | count_over_time()");
+    }
+
+    /** Returns whether the two time ranges share more than a boundary. */
+    public boolean overlaps(DiagnosisFilter other) {
+        return startSeconds < other.endSeconds && other.startSeconds < endSeconds;
+    }
+}

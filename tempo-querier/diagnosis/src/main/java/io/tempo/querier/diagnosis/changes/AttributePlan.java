@@ -1,0 +1,82 @@
+package io.tempo.querier.diagnosis.changes;
+
+import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.errors.ErrorImpact;
+import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.diagnosis.traces.SampleLimit;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * The spans whose attributes may explain the findings of a comparison. A client passes the plan
+ * back to read these attributes, so that the comparison is not repeated. Immutable.
+ */
+public final class AttributePlan {
+    final List<Calls> calls;
+    final List<Group> groups;
+
+    /** The slow or failed calls of the finding at an index, and one of them. */
+    record Calls(int finding, BadCalls bad, ChangeReport.Example example) {}
+
+    /** Operations whose values are counted in one sample: of the traces that have {@code entry}. */
+    record Group(Operation entry, List<Counted> operations) {}
+
+    /** An operation, and the short name of its service. */
+    record Counted(Operation operation, String shownService) {}
+
+    /**
+     * The response of {@code /api/changes/attributes}.
+     *
+     * @param shared {@link ChangeReport.Finding#shared} of the first findings, in their order
+     * @param values as {@link ChangeReport#values}
+     */
+    public record Report(
+            List<List<ErrorImpact.Field>> shared,
+            List<OperationValues> values,
+            List<String> warnings) {}
+
+    AttributePlan(List<Calls> calls, List<Group> groups) {
+        this.calls = calls;
+        this.groups = groups;
+    }
+
+    /**
+     * Parses {@link ChangeReport#attributePlan}.
+     *
+     * @throws IllegalArgumentException if the text is no plan
+     */
+    public static AttributePlan parse(String text) {
+        return AttributePlanCodec.decode(text);
+    }
+
+    /**
+     * Reads the attributes of the two selections that were compared. Blocks, and fails as the
+     * methods of {@link DiagnosisSession} do.
+     */
+    public Report read(DiagnosisSession session, DiagnosisFilter current, DiagnosisFilter baseline)
+            throws InterruptedException {
+        SampleLimit limit = Changes.limitFor(session, current, baseline);
+        FilteredTraces now = FilteredTraces.of(session, current, limit, current.seconds());
+        FilteredTraces before = FilteredTraces.of(session, baseline, limit, baseline.seconds());
+        List<List<ErrorImpact.Field>> shared = sharedBy(calls, now);
+        List<String> warnings = new ArrayList<>();
+        List<OperationValues> values = OperationValues.of(groups, now, before, warnings);
+        warnings.addAll(session.unreadable());
+        return new Report(shared, values, warnings.stream().distinct().toList());
+    }
+
+    /** Returns what the calls of each of the first {@link Changes#EXAMINED} findings share. */
+    static List<List<ErrorImpact.Field>> sharedBy(List<Calls> calls, FilteredTraces current)
+            throws InterruptedException {
+        List<List<ErrorImpact.Field>> shared =
+                new ArrayList<>(Collections.nCopies(Changes.EXAMINED, List.of()));
+        for (Calls one : calls) {
+            shared.set(one.finding, one.bad.shared(current, one.example));
+        }
+        return shared;
+    }
+}

@@ -1,0 +1,104 @@
+package io.tempo.querier.diagnosis.changes;
+
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.names.OperationNamer;
+import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.errors.ErrorImpact;
+import io.tempo.querier.diagnosis.errors.ExamplePaths;
+import io.tempo.querier.diagnosis.errors.FieldShares;
+import io.tempo.querier.diagnosis.traces.AttributeSampler;
+import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.facts.ListMatchingTraces;
+
+import java.util.List;
+import java.util.stream.LongStream;
+
+/**
+ * Selects the bad (slow or failed) calls of one operation, and finds the attributes that
+ * distinguish them from its other calls.
+ *
+ * @param limitMicros calls that take longer are bad; negative if those with an error are
+ */
+public record BadCalls(Operation operation, long limitMicros) {
+
+    private static final int SAMPLE_SIZE = 150;
+    private static final int MAX_FIELDS = 2;
+
+    /** A value is reported only if at least this share of the slow or failed calls has it. */
+    private static final double MIN_SHARE = 0.4;
+
+    /**
+     * Selects the calls of an operation that have an error. {@code service} is the full name of the
+     * service.
+     */
+    public static BadCalls failed(String service, String operation) {
+        return new BadCalls(new Operation(service, operation), -1);
+    }
+
+    /** Selects the calls of an operation that take longer than {@code millis} milliseconds. */
+    public static BadCalls slowerThan(String service, String operation, double millis) {
+        return new BadCalls(
+                new Operation(service, operation), Math.round(1000 * Math.max(0, millis)));
+    }
+
+    private boolean areFailures() {
+        return limitMicros < 0;
+    }
+
+    /** Returns the TraceQL condition for all calls of the operation. */
+    String all() {
+        return OperationNamer.condition(operation.service(), operation.name());
+    }
+
+    /** Returns the TraceQL condition for the operation's slow or failed calls. */
+    String bad() {
+        return all()
+                + " && "
+                + (areFailures() ? SpanOutcome.ANY_ERROR : "duration > " + limitMicros + "us");
+    }
+
+    private String others() {
+        return all()
+                + " && "
+                + (areFailures()
+                        ? SpanOutcome.OK.condition()
+                        : "duration <= " + limitMicros + "us");
+    }
+
+    /**
+     * Returns the attributes that distinguish the slow or failed calls from the operation's other
+     * calls in the population's time range, the largest difference first.
+     *
+     * @param span one of the slow or failed calls. Only attributes that this span or its ancestors
+     *     have are compared
+     */
+    public List<ErrorImpact.Field> shared(FilteredTraces population, ChangeReport.Example span)
+            throws InterruptedException {
+        ExamplePaths paths = new ExamplePaths();
+        paths.add(
+                population.session().trace(TraceId.fromHex(span.traceID()), population.selection()),
+                span.spanID());
+        if (paths.fields().isEmpty()) {
+            return List.of();
+        }
+        AttributeSampler all = AttributeSampler.ofSpans(population.everything());
+        AttributeSampler.Picked calls = all.withAny(List.of(operation), SAMPLE_SIZE);
+        AttributeSampler.Picked hit =
+                areFailures()
+                        ? all.pick(
+                                ListMatchingTraces.Test.FAILED_OPERATION,
+                                LongStream.of(operation.hash()),
+                                SAMPLE_SIZE)
+                        : calls;
+        DiagnosisFilter time = population.selection().everything();
+        return FieldShares.distinctive(
+                        paths.fields(),
+                        hit.search(time.spans("{ " + bad() + " }", paths.select()), 1),
+                        calls.search(time.spans("{ " + others() + " }", paths.select()), 1))
+                .filter(field -> field.values().getFirst().share() >= MIN_SHARE)
+                .limit(MAX_FIELDS)
+                .toList();
+    }
+}

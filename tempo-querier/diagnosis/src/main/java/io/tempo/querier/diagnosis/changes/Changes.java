@@ -1,0 +1,381 @@
+package io.tempo.querier.diagnosis.changes;
+
+import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
+import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
+
+import static java.util.stream.Collectors.joining;
+
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Lists;
+import com.google.common.collect.Multimaps;
+
+import io.tempo.core.cause.TraceDetails;
+import io.tempo.core.counts.CountKey.Kind;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.ReportNumbers;
+import io.tempo.querier.diagnosis.WeightedTrace;
+import io.tempo.querier.diagnosis.errors.ErrorImpact;
+import io.tempo.querier.diagnosis.errors.HighCardinalityNames;
+import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.diagnosis.traces.SampleLimit;
+import io.tempo.querier.diagnosis.traces.ServiceNames;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Finds what changed between the current traces and a baseline. It samples both selections, merges
+ * the samples into a {@link CallTree}, and ranks the {@link Differences} in that tree. Not
+ * thread-safe.
+ */
+public final class Changes {
+
+    private static final int MAX_FINDINGS = 20;
+
+    /**
+     * A sample with fewer traces gets a warning, since even large differences may then be chance.
+     */
+    private static final int FEW_TRACES = 10;
+
+    /**
+     * If fewer traces than this were sampled from a larger number, the report gets a warning, since
+     * it may miss what happens to one request in ten or twenty.
+     */
+    private static final int SMALL_SAMPLE = 200;
+
+    /**
+     * Only this many of the most important findings get their attributes and history examined,
+     * since each needs extra queries.
+     */
+    static final int EXAMINED = 3;
+
+    private final ComparedSamples sides;
+    private final CallTree tree;
+    private final List<List<Difference>> ranked;
+    private final List<List<Difference>> shown;
+    private final ReportedNodes rows;
+    private final List<String> warnings;
+    private final ExampleSpans examples = new ExampleSpans();
+
+    /**
+     * Counts, samples and compares two selections. See {@link ComparedSamples} for traces that are
+     * in both.
+     */
+    public static Changes between(
+            DiagnosisSession session, DiagnosisFilter current, DiagnosisFilter baseline)
+            throws InterruptedException {
+        return between(session, current, baseline, limitFor(session, current, baseline));
+    }
+
+    static SampleLimit limitFor(
+            DiagnosisSession session, DiagnosisFilter current, DiagnosisFilter baseline)
+            throws InterruptedException {
+        // A short side that is read completely would take the jobs that the long side needs.
+        boolean isUneven = session.isLong(current) != session.isLong(baseline);
+        return isUneven ? SampleLimit.COMPARED.forced() : SampleLimit.COMPARED;
+    }
+
+    /** As the other {@code between}, with another limit on the blocks that each side reads. */
+    public static Changes between(
+            DiagnosisSession session,
+            DiagnosisFilter current,
+            DiagnosisFilter baseline,
+            SampleLimit limit)
+            throws InterruptedException {
+        Kind[] kinds = ComparedSamples.KINDS.toArray(Kind[]::new);
+        return new Changes(
+                FilteredTraces.of(session, current, limit, current.seconds(), kinds),
+                FilteredTraces.of(session, baseline, limit, baseline.seconds(), kinds));
+    }
+
+    /**
+     * Compares two time ranges that both lie within {@code all}. This reuses the work of joining
+     * traces across blocks and of testing the filter.
+     */
+    public static Changes within(
+            FilteredTraces all, DiagnosisFilter current, DiagnosisFilter baseline)
+            throws InterruptedException {
+        Kind[] kinds = ComparedSamples.KINDS.toArray(Kind[]::new);
+        return new Changes(
+                all.during(current.startSeconds(), current.endSeconds(), kinds),
+                all.during(baseline.startSeconds(), baseline.endSeconds(), kinds));
+    }
+
+    private Changes(FilteredTraces ofCurrent, FilteredTraces ofBaseline)
+            throws InterruptedException {
+        sides = ComparedSamples.of(ofCurrent, ofBaseline);
+        DiagnosisFilter current = sides.current();
+        DiagnosisFilter baseline = sides.baseline();
+        SampledRequests now = sides.now();
+        SampledRequests before = sides.before();
+        tree = new CallTree(now, before);
+        List<Difference> differences = new ArrayList<>();
+        if (!before.traces().isEmpty()) {
+            differences.addAll(Differences.in(tree, sides));
+        }
+        if (current.query().equals(baseline.query()) && !current.overlaps(baseline)) {
+            differences.addAll(RequestRates.in(sides, tree));
+        }
+        ranked = byOperation(differences);
+        shown = ranked.subList(0, Math.min(MAX_FINDINGS, ranked.size()));
+        List<WeightedTrace> both =
+                Stream.concat(now.traces().stream(), before.traces().stream()).toList();
+        List<CallNode> nodes = Lists.transform(shown, one -> one.getFirst().nodes().getFirst());
+        Set<String> services = new HashSet<>();
+        both.forEach(trace -> trace.calls().forEach(call -> services.add(call.getServiceName())));
+        rows = new ReportedNodes(tree, nodes, ServiceNames.of(now.population(), services));
+        warnings = HighCardinalityNames.ofTrees(both, rows.services);
+        examples.read(
+                ofCurrent,
+                shown.stream().flatMap(one -> one.getFirst().example().stream()).toList());
+        examples.read(
+                ofBaseline,
+                nodes.stream()
+                        .flatMap(node -> NodeCalls.typical(node.visits(BASELINE)).stream())
+                        .toList());
+    }
+
+    /** Returns the changes with an {@link AttributePlan} in place of their attributes. */
+    public ChangeReport quickReport() throws InterruptedException {
+        List<ChangeReport.Finding> findings = findings(List.of());
+        String plan =
+                AttributePlanCodec.encode(new AttributePlan(examinedCalls(), groupsOf(findings)));
+        return report(findings, List.of(), List.of(), plan, warnings);
+    }
+
+    /**
+     * Returns the changes that were found, with the merged call tree of both samples.
+     *
+     * @param withAttributes whether to compare the attributes of both samples too, which takes two
+     *     more searches
+     * @param withValues whether to count the attribute values ({@link OperationValues}) in the
+     *     operations of the three most important changes
+     */
+    public ChangeReport report(boolean withAttributes, boolean withValues)
+            throws InterruptedException {
+        FilteredTraces current = sides.now().population();
+        List<ChangeReport.Finding> findings =
+                findings(AttributePlan.sharedBy(examinedCalls(), current));
+        List<String> all = new ArrayList<>(warnings);
+        List<Operation> roots =
+                shown.stream()
+                        .limit(EXAMINED)
+                        .flatMap(one -> one.getFirst().nodes().stream())
+                        .map(node -> node.root().operation())
+                        .toList();
+        List<ErrorImpact.Field> attributes =
+                withAttributes ? DifferingAttributes.of(sides, findings, roots) : List.of();
+        List<OperationValues> values =
+                withValues
+                        ? OperationValues.of(
+                                groupsOf(findings), current, sides.before().population(), all)
+                        : List.of();
+        return report(findings, attributes, values, null, all);
+    }
+
+    private List<AttributePlan.Calls> examinedCalls() {
+        List<AttributePlan.Calls> examined = new ArrayList<>();
+        for (int i = 0; i < Math.min(EXAMINED, shown.size()); i++) {
+            Difference first = shown.get(i).getFirst();
+            Optional<AffectedCalls> affected = AffectedCalls.of(sides.session(), first);
+            Optional<ChangeReport.Example> example = first.example().flatMap(examples::of);
+            if (affected.isPresent() && example.isPresent()) {
+                examined.add(new AttributePlan.Calls(i, affected.get().calls(), example.get()));
+            }
+        }
+        return examined;
+    }
+
+    private List<AttributePlan.Group> groupsOf(List<ChangeReport.Finding> findings) {
+        return OperationValues.groupsOf(tree, leading(findings), rows.services);
+    }
+
+    private ChangeReport report(
+            List<ChangeReport.Finding> findings,
+            List<ErrorImpact.Field> attributes,
+            List<OperationValues> values,
+            String attributePlan,
+            List<String> warningsSoFar)
+            throws InterruptedException {
+        List<String> all = new ArrayList<>(warningsSoFar);
+        addWarnings(sides.now(), sides.before(), all);
+        return new ChangeReport(
+                findings,
+                ranked.size() - shown.size(),
+                attributes,
+                values,
+                attributePlan,
+                side(sides.now()),
+                side(sides.before()),
+                rows.rows(),
+                tree.nodes().size() - rows.rows().size(),
+                all.stream().distinct().toList());
+    }
+
+    /**
+     * Returns the call tree nodes of the top {@link #EXAMINED} findings. If the first is a real
+     * change, it skips operations that have always been this slow or failing, since their
+     * attributes would mislead.
+     */
+    private List<CallNode> leading(List<ChangeReport.Finding> findings) {
+        return IntStream.range(0, findings.size())
+                .filter(i -> findings.getFirst().usual() || !findings.get(i).usual())
+                .limit(EXAMINED)
+                .mapToObj(i -> ranked.get(i).getFirst().nodes().getFirst().members().getFirst())
+                .toList();
+    }
+
+    /**
+     * Groups differences by operation. The most important operation comes first, and within each
+     * group the most important difference.
+     */
+    private static List<List<Difference>> byOperation(List<Difference> differences) {
+        differences.sort(Comparator.comparingDouble(Difference::importance).reversed());
+        var groups = Multimaps.index(differences, one -> List.of(one.service(), one.operation()));
+        return List.copyOf(Multimaps.asMap(groups).values());
+    }
+
+    private List<ChangeReport.Finding> findings(List<List<ErrorImpact.Field>> shared)
+            throws InterruptedException {
+        List<ChangeReport.Finding> findings = new ArrayList<>();
+        for (List<Difference> ofOperation : shown) {
+            int index = findings.size();
+            findings.add(
+                    finding(
+                            ofOperation,
+                            index < EXAMINED,
+                            Iterables.get(shared, index, List.of())));
+        }
+        return findings;
+    }
+
+    private ChangeReport.Finding finding(
+            List<Difference> ofOperation, boolean isExamined, List<ErrorImpact.Field> shared)
+            throws InterruptedException {
+        Difference first = ofOperation.getFirst();
+        Optional<ChangeReport.Example> example = first.example().flatMap(examples::of);
+        Optional<AffectedCalls> calls =
+                AffectedCalls.of(sides.session(), first).filter(_ -> isExamined);
+        // A filter for slow or failed requests also selects operations that are always slow or
+        // failing, so check for those.
+        boolean selects = !sides.current().query().equals(sides.baseline().query());
+        boolean usual = selects && calls.isPresent() && calls.get().areUsual(sides.current());
+        DoubleStream deltas = ofOperation.stream().mapToDouble(Difference::deltaMillis);
+        CallNode node = first.nodes().getFirst();
+        Operation operation = first.operation();
+        boolean blamesPeer =
+                operation.isEdge()
+                        && !first.service().equals(operation.service())
+                        && first.service().equals(operation.peer());
+        return new ChangeReport.Finding(
+                rows.services.apply(first.service()),
+                blamesPeer ? calledName(node) : operation.name(),
+                blamesPeer ? "" : operation.shown(rows.services).peer(),
+                rows.services.apply(blamesPeer ? operation.service() : node.caller()),
+                first.kind().word(),
+                ofOperation.stream()
+                        .map(Difference::text)
+                        .collect(joining("; ", operation.shown(rows.services).text() + ": ", "")),
+                first.example()
+                        .filter(_ -> first.kind() == Difference.Kind.ERRORS)
+                        .map(NodeCalls::message)
+                        .orElse(""),
+                ReportNumbers.rounded(first.before()),
+                ReportNumbers.rounded(first.after()),
+                ReportNumbers.rounded(deltas.filter(delta -> delta != 0).findFirst().orElse(0)),
+                rows.ids(first.nodes()),
+                tree.queryOf(operation),
+                example.orElse(null),
+                NodeCalls.typical(node.visits(BASELINE)).flatMap(examples::of).orElse(null),
+                shared,
+                usual);
+    }
+
+    /** Returns the name of the operation that most often answers a call to another service. */
+    private static String calledName(CallNode edge) {
+        return edge.children().stream()
+                .filter(child -> child.operation().service().equals(edge.operation().peer()))
+                .max(Comparator.comparingInt(child -> child.requests(CURRENT)))
+                .orElse(edge)
+                .operation()
+                .name();
+    }
+
+    private static ChangeReport.Side side(SampledRequests traffic) {
+        DiagnosisFilter selection = traffic.population().selection();
+        Collection<WeightedTrace> traces = traffic.traces();
+        ToDoubleFunction<WeightedTrace> millis =
+                one -> ReportNumbers.millis(one.details().request().getDurationNanos());
+        List<TraceMatch> succeeded =
+                traces.stream()
+                        .map(WeightedTrace::trace)
+                        .filter(trace -> trace.details().cause().isEmpty())
+                        .sorted(Comparator.comparingLong(TraceMatch::durationNanos))
+                        .toList();
+        return new ChangeReport.Side(
+                selection.query(),
+                selection.startSeconds() * 1000,
+                selection.endSeconds() * 1000,
+                traffic.size(),
+                traffic.storedTraces(),
+                traffic.failedShare(),
+                ReportNumbers.rounded(ReportNumbers.quantile(traces, millis, 0.5)),
+                ReportNumbers.rounded(ReportNumbers.quantile(traces, millis, 0.95)),
+                succeeded.isEmpty() ? "" : succeeded.get(succeeded.size() / 2).traceId().toHex());
+    }
+
+    private void addWarnings(
+            SampledRequests current, SampledRequests baseline, List<String> warnings)
+            throws InterruptedException {
+        warnIfFew("The selection", current, warnings);
+        warnIfFew("The baseline", baseline, warnings);
+        double unmatched =
+                tree.nodes().stream()
+                        .filter(node -> node.isRoot() && node.requests(BASELINE) == 0)
+                        .mapToDouble(root -> root.totalRequests(CURRENT))
+                        .sum();
+        if (!baseline.traces().isEmpty() && 10 * unmatched > current.requests()) {
+            warnings.add(
+                    ReportNumbers.percent(Math.min(1, unmatched / current.requests()))
+                            + " of the selected traces begin with an operation that the baseline"
+                            + (baseline.size().sampled() ? "'s sample" : "")
+                            + " does not have, and were not compared; only their failures are"
+                            + " reported.");
+        }
+        if (Stream.concat(current.traces().stream(), baseline.traces().stream())
+                .anyMatch(one -> one.calls().size() == TraceDetails.MAX_CALLS)) {
+            warnings.add(
+                    "Of traces with more than %d different call paths, the deepest were left out."
+                            .formatted(TraceDetails.MAX_CALLS));
+        }
+        warnings.addAll(current.population().warnings());
+        warnings.addAll(baseline.population().warnings());
+    }
+
+    private static void warnIfFew(String side, SampledRequests traffic, List<String> warnings) {
+        int traces = traffic.traces().size();
+        if (traces == 0) {
+            warnings.add(side + " has no traces.");
+        } else if (traces < FEW_TRACES) {
+            warnings.add(
+                    "%s has only %s: too few to tell most changes from chance."
+                            .formatted(side, ReportNumbers.count(traces, "trace")));
+        } else if (traces < SMALL_SAMPLE && traffic.size().sampled()) {
+            warnings.add(
+                    "%s has about %d traces, of which only %d could be examined. A change in a small part of them may be missed."
+                            .formatted(side, traffic.size().total(), traces));
+        }
+    }
+}

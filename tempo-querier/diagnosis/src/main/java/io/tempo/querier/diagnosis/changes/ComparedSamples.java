@@ -1,0 +1,86 @@
+package io.tempo.querier.diagnosis.changes;
+
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
+
+import io.tempo.core.counts.CountKey.Kind;
+import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
+import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.facts.StratumSizes;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The samples of the current selection and of its baseline. A trace that is in both selections
+ * counts only as current. So a baseline that contains the current selection means "all the other
+ * traces".
+ */
+record ComparedSamples(
+        DiagnosisSession session,
+        SampledRequests now,
+        SampledRequests before,
+        CountedCalls counts) {
+    /** What must be counted for both the current traces and the baseline. */
+    static final List<Kind> KINDS = List.of(Kind.TRACE, Kind.REQUEST, Kind.ERROR);
+
+    /**
+     * The most errors that are deliberately included in both samples because their counts differ.
+     */
+    private static final int CHANGED_ERRORS = 40;
+
+    /** Draws a sample of the current traces and one of the baseline traces. */
+    static ComparedSamples of(FilteredTraces current, FilteredTraces baseline)
+            throws InterruptedException {
+        current.omitErrorDetails();
+        baseline.omitErrorDetails();
+        Set<Long> changed = changedErrors(current, baseline);
+        SampledRequests now = SampledRequests.of(current, changed);
+        SampledRequests before = SampledRequests.of(baseline, changed).without(now);
+        return new ComparedSamples(current.session(), now, before, new CountedCalls(now, before));
+    }
+
+    /**
+     * Returns the {@linkplain StratumSizes#stratumOf sampling ids} of the errors whose counts
+     * differ most, and significantly, between the current traces and the baseline. Both samples
+     * must include these errors, since an error that only one sample happened to draw would look
+     * like a change.
+     */
+    private static Set<Long> changedErrors(FilteredTraces current, FilteredTraces baseline)
+            throws InterruptedException {
+        Map<Long, Double> now = current.strata().byStratum();
+        Map<Long, Double> before = baseline.strata().byStratum();
+        double exposure =
+                Math.max(1, current.strata().traces()) / Math.max(1, baseline.strata().traces());
+        Map<Long, Double> scores =
+                Maps.toMap(
+                        Sets.filter(
+                                Sets.union(now.keySet(), before.keySet()), StratumSizes::hasErrors),
+                        one ->
+                                Math.abs(
+                                        RankSumStatistic.growth(
+                                                now.getOrDefault(one, 0.0),
+                                                before.getOrDefault(one, 0.0),
+                                                exposure)));
+        return scores.keySet().stream()
+                .filter(one -> scores.get(one) >= RankSumStatistic.significant(1))
+                .sorted(
+                        Comparator.comparingDouble((Long one) -> -scores.get(one))
+                                .thenComparing(one -> one))
+                .limit(CHANGED_ERRORS)
+                .collect(Collectors.toSet());
+    }
+
+    DiagnosisFilter current() {
+        return now.population().selection();
+    }
+
+    DiagnosisFilter baseline() {
+        return before.population().selection();
+    }
+}

@@ -1,0 +1,54 @@
+package io.tempo.querier.diagnosis.changes;
+
+import io.tempo.core.model.TraceId;
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.WeightedTrace;
+import io.tempo.querier.diagnosis.errors.ErrorImpact;
+import io.tempo.querier.diagnosis.errors.ExamplePaths;
+import io.tempo.querier.diagnosis.errors.FieldShares;
+import io.tempo.querier.diagnosis.traces.AttributeSampler;
+import io.tempo.querier.diagnosis.traces.FilteredTraces;
+
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * Finds the attribute values, such as a version or a tenant, that distinguish the requests with the
+ * three most important changes from the baseline.
+ */
+final class DifferingAttributes {
+
+    private static final int FINDINGS = 3;
+    private static final int MAX_FIELDS = 5;
+
+    private DifferingAttributes() {}
+
+    /** Returns the distinguishing attributes, the largest difference first. */
+    static List<ErrorImpact.Field> of(
+            ComparedSamples sides, List<ChangeReport.Finding> findings, List<Operation> roots)
+            throws InterruptedException {
+        ExamplePaths paths = new ExamplePaths();
+        var examples =
+                findings.stream().map(ChangeReport.Finding::example).filter(Objects::nonNull);
+        for (ChangeReport.Example example : examples.limit(FINDINGS).toList()) {
+            TraceId trace = TraceId.fromHex(example.traceID());
+            paths.add(sides.session().trace(trace, sides.current()), example.spanID());
+        }
+        if (paths.fields().isEmpty()) {
+            return List.of();
+        }
+        FilteredTraces now = sides.now().population();
+        FilteredTraces before = sides.before().population();
+        int size = FieldShares.SAMPLE_SIZE;
+        AttributeSampler.Picked earlier = new AttributeSampler(before).withAny(roots, size);
+        List<WeightedTrace> current =
+                paths.search(new AttributeSampler(now).withAny(roots, size), sides.current());
+        List<WeightedTrace> baseline =
+                paths.search(
+                        sides.current().overlaps(sides.baseline()) ? earlier.without(now) : earlier,
+                        sides.baseline());
+        return FieldShares.distinctive(paths.fields(), current, baseline)
+                .limit(MAX_FIELDS)
+                .toList();
+    }
+}

@@ -1,0 +1,94 @@
+package io.tempo.querier.diagnosis.changes;
+
+import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
+import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
+
+import io.tempo.core.cause.Outcome;
+import io.tempo.querier.diagnosis.ReportNumbers;
+import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Describes and ranks the finding that an operation fails more or less often than in the baseline.
+ * {@link ErrorShares} has the two error rates.
+ */
+final class ErrorChange {
+
+    /**
+     * The weight of errors that fail requests, when changes are ranked. It is above 1, because a
+     * failed request is worse than any slow one.
+     */
+    private static final double FAILURE = 2;
+
+    /**
+     * The weight of new errors that their requests seem to survive, when changes are ranked. They
+     * still matter, since that classification can be wrong.
+     */
+    private static final double HANDLED = 0.2;
+
+    private ErrorChange() {}
+
+    /**
+     * Returns the change in how often an operation fails, if it is significant. The nodes must come
+     * from {@link OperationNodes#pooled}.
+     */
+    static Optional<Difference> of(OperationNodes operation, ComparedSamples sides) {
+        return ErrorShares.of(operation, sides).map(ErrorChange::difference);
+    }
+
+    private static Difference difference(ErrorShares shares) {
+        OperationNodes nodes = shares.nodes();
+        double before = shares.before();
+        double after = shares.after();
+        boolean more = shares.areMore();
+        List<NodeCalls> changed =
+                ErrorShares.visits(nodes, CURRENT)
+                        .filter(visit -> visit.isOrigin() == more)
+                        .filter(visit -> !shares.harm() || visit.mayHarm() == more)
+                        .toList();
+        // If an operation both refuses and fails requests, take the example from the failures.
+        List<NodeCalls> unrefused = changed.stream().filter(visit -> !isRefused(visit)).toList();
+        int refused = changed.size() - unrefused.size();
+        boolean hasBoth =
+                more && Math.min(unrefused.size(), refused) >= RankSumStatistic.MIN_EVENTS;
+        Optional<NodeCalls> example = NodeCalls.typical(hasBoth ? unrefused : changed);
+        boolean isNew =
+                nodes.nodes().stream().allMatch(node -> node.root().allVisits(BASELINE).isEmpty());
+        // A new operation that only refuses requests has not stopped working, so it ranks lower.
+        boolean onlyRefuses = isNew && example.filter(ErrorChange::isRefused).isPresent();
+        double harm =
+                Math.max(
+                        (onlyRefuses ? HANDLED : FAILURE) * Math.sqrt(Math.max(0, shares.failed())),
+                        (more ? HANDLED : Difference.HARMLESS) * Math.abs(after - before));
+        return new Difference(
+                more ? Difference.Kind.ERRORS : Difference.Kind.FEWER_ERRORS,
+                nodes.members(),
+                nodes.service(),
+                (isNew ? "new, " : ReportNumbers.percent(before) + " → ")
+                        + ReportNumbers.percent(after)
+                        + example.filter(NodeCalls::isOrigin)
+                                .map(ErrorChange::verb)
+                                .orElse(" failed")
+                        + (hasBoth ? " or refused" : ""),
+                before,
+                after,
+                0,
+                harm * nodes.reach(node -> node.totalRequests(CURRENT)),
+                example);
+    }
+
+    private static boolean isRefused(NodeCalls visit) {
+        return visit.isCause() && visit.request().outcome() == Outcome.REFUSED;
+    }
+
+    private static String verb(NodeCalls error) {
+        Outcome outcome = error.request().outcome();
+        if (error.isCause() && outcome != Outcome.FAILED && outcome != Outcome.BACKGROUND) {
+            return " " + outcome.word();
+        }
+        return (error.calls().getTimedOut() ? " timed out" : " failed")
+                + (outcome == Outcome.HANDLED ? " (handled)" : "");
+    }
+}

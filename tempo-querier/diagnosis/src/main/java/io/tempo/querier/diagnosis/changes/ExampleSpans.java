@@ -1,0 +1,81 @@
+package io.tempo.querier.diagnosis.changes;
+
+import io.tempo.core.index.facts.HashIndex;
+import io.tempo.core.index.facts.PackedColumns;
+import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.facts.FindSpanIds;
+import io.tempo.querier.facts.OrphanSpans;
+import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.frontend.DiagnosisQueries;
+import io.tempo.querier.job.SourceSlice;
+
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Reads the full ids of the spans that findings show as examples, because the span summaries in a
+ * block's index hold only shortened ids.
+ */
+final class ExampleSpans {
+    private final Map<Long, Long> ids = new HashMap<>();
+
+    /**
+     * Reads the full id of one span for each of the given {@link NodeCalls}s. Those in which an
+     * error began are skipped, since they already have a full id.
+     */
+    void read(FilteredTraces population, List<NodeCalls> visits) throws InterruptedException {
+        List<NodeCalls> unknown = visits.stream().filter(visit -> !visit.isOrigin()).toList();
+        if (unknown.isEmpty()) {
+            return;
+        }
+        DiagnosisQueries queries = population.session().queries();
+        Set<Object> sources =
+                queries
+                        .sourcesOf(
+                                unknown.stream()
+                                        .flatMap(one -> one.request().sources().stream())
+                                        .toList())
+                        .stream()
+                        .map(SourceSlice::key)
+                        .collect(Collectors.toSet());
+        ReadWindow extent = population.choice().extent();
+        queries.ask(
+                new FindSpanIds(
+                        extent,
+                        HashIndex.of(unknown.stream().mapToLong(visit -> visit.request().key())),
+                        HashIndex.of(unknown.stream().mapToLong(ExampleSpans::keyOf))),
+                population.range().rowGroups(extent, true).stream()
+                        .filter(scope -> sources.contains(scope.key()))
+                        .toList(),
+                (_, answer) -> {
+                    PackedColumns list = answer.list();
+                    for (int row = 0; row < list.rows(); row++) {
+                        ids.put(list.get(FindSpanIds.KEY, row), list.get(FindSpanIds.ID, row));
+                    }
+                });
+    }
+
+    private static long keyOf(NodeCalls visit) {
+        return OrphanSpans.keyOf(visit.request().key(), (int) visit.calls().getSpanID());
+    }
+
+    /**
+     * Returns the trace id and span id for a {@link NodeCalls} that was passed to {@link #read};
+     * empty if its block could not be read.
+     */
+    Optional<ChangeReport.Example> of(NodeCalls visit) {
+        return Optional.ofNullable(
+                        visit.isOrigin()
+                                ? Long.valueOf(visit.calls().getSpanID())
+                                : ids.get(keyOf(visit)))
+                .map(
+                        id ->
+                                new ChangeReport.Example(
+                                        visit.trace().toHex(), HexFormat.of().toHexDigits(id)));
+    }
+}

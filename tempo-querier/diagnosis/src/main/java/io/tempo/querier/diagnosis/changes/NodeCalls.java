@@ -1,0 +1,119 @@
+package io.tempo.querier.diagnosis.changes;
+
+import io.tempo.core.cause.Outcome;
+import io.tempo.core.cause.TraceDetails;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.tempopb.TraceCall;
+import io.tempo.core.tempopb.TraceCause;
+import io.tempo.querier.diagnosis.ReportNumbers;
+import io.tempo.querier.diagnosis.WeightedTrace;
+
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
+
+/** All calls that one trace makes to one node of a {@link CallTree}, added up. */
+record NodeCalls(WeightedTrace request, TraceCall calls) {
+
+    TraceId trace() {
+        return request.id();
+    }
+
+    double weight() {
+        return request.weight();
+    }
+
+    /**
+     * Returns these calls added to further calls of the same trace to the same node of the call
+     * tree.
+     */
+    NodeCalls plus(TraceCall other) {
+        TraceCall shown =
+                other.getCause() || (other.getOrigin() && !calls.getOrigin()) ? other : calls;
+        return new NodeCalls(
+                request,
+                shown.toBuilder()
+                        .setCount(calls.getCount() + other.getCount())
+                        .setFailed(calls.getFailed() + other.getFailed())
+                        .setSelfNanos(calls.getSelfNanos() + other.getSelfNanos())
+                        .setQueuedNanos(calls.getQueuedNanos() + other.getQueuedNanos())
+                        .setTotalNanos(calls.getTotalNanos() + other.getTotalNanos())
+                        .build());
+    }
+
+    /**
+     * Returns the element with the median self time, as a typical example; empty if the list is
+     * empty.
+     */
+    static Optional<NodeCalls> typical(List<NodeCalls> visits) {
+        return typical(visits, NodeCalls::selfMillis);
+    }
+
+    static Optional<NodeCalls> typical(List<NodeCalls> visits, ToDoubleFunction<NodeCalls> figure) {
+        return visits.stream()
+                .sorted(Comparator.comparingDouble(figure))
+                .skip(visits.size() / 2)
+                .findFirst();
+    }
+
+    /** Returns whether an error began in one of the calls. */
+    boolean isOrigin() {
+        return calls.getOrigin();
+    }
+
+    /**
+     * Returns whether an error that began in these calls is why the request failed, was refused or
+     * was cancelled.
+     */
+    boolean isCause() {
+        return calls.getCause();
+    }
+
+    /**
+     * Returns whether an error that began in these calls made the request fail, or may have because
+     * the trace does not show how the request ended.
+     */
+    boolean mayHarm() {
+        return isCause() || (isOrigin() && request.outcome() == Outcome.UNDECIDED);
+    }
+
+    int count() {
+        return calls.getCount();
+    }
+
+    double selfMillis() {
+        return ReportNumbers.millis(calls.getSelfNanos());
+    }
+
+    double selfMillisPerCall() {
+        return selfMillis() / count();
+    }
+
+    double queuedMillisPerCall() {
+        return ReportNumbers.millis(calls.getQueuedNanos()) / count();
+    }
+
+    double totalMillis() {
+        return ReportNumbers.millis(calls.getTotalNanos());
+    }
+
+    /**
+     * Returns the message of the error that began in these calls, or else that of the request's
+     * cause.
+     */
+    String message() {
+        TraceDetails details = request.details();
+        return Stream.concat(details.cause().stream(), details.otherErrors().stream())
+                .filter(
+                        error ->
+                                error.getSpanID()
+                                        .equals(HexFormat.of().toHexDigits(calls.getSpanID())))
+                .findFirst()
+                .or(details::cause)
+                .map(TraceCause::getMessage)
+                .orElse("");
+    }
+}

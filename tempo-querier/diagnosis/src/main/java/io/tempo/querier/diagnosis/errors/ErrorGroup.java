@@ -1,0 +1,316 @@
+package io.tempo.querier.diagnosis.errors;
+
+import com.google.common.primitives.Ints;
+
+import io.tempo.core.cause.ErrorKey;
+import io.tempo.core.cause.Outcome;
+import io.tempo.core.counts.CountKey;
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.names.OperationNamer;
+import io.tempo.core.names.ServiceNamer;
+import io.tempo.core.tempopb.TraceCause;
+import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.facts.Count;
+import io.tempo.querier.facts.ErrorTally;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * One line of the error report: the requests that have the same error, with the code that describes
+ * them. Not thread-safe.
+ */
+final class ErrorGroup {
+    private static final int MAX_MESSAGES = 5;
+    private static final int MAX_ROOTS = 5;
+    private static final int MAX_EXAMPLES = 3;
+    private static final int MAX_WITHOUT_ROUTE = 100;
+
+    private final ErrorKey key;
+    private final Set<ErrorKey> members = new HashSet<>();
+    private ErrorTally tally;
+    private boolean isShared = true;
+    private boolean isUnsure;
+
+    /** Caches {@link #roots}, which a report asks of each of thousands of groups several times. */
+    private List<Map.Entry<Operation, Double>> roots;
+
+    /**
+     * Creates a group that has one error, {@code member}, with its counts. {@code tally} is never
+     * modified.
+     */
+    ErrorGroup(ErrorKey key, ErrorKey member, ErrorTally tally) {
+        this.key = key;
+        this.tally = tally;
+        members.add(member);
+    }
+
+    ErrorKey key() {
+        return key;
+    }
+
+    /**
+     * Returns the error keys in this group. There are several if the group collects the rare
+     * messages of an error.
+     */
+    Set<ErrorKey> members() {
+        return members;
+    }
+
+    ErrorTally tally() {
+        return tally;
+    }
+
+    /**
+     * Adds the errors of another group, and returns this group. The two groups must have no request
+     * in common.
+     */
+    ErrorGroup add(ErrorGroup other) {
+        if (isShared) {
+            ErrorTally own = new ErrorTally(tally.fields());
+            own.add(tally);
+            tally = own;
+            isShared = false;
+        }
+        tally.add(other.tally);
+        roots = null;
+        members.addAll(other.members);
+        return this;
+    }
+
+    /** Marks the request counts of this group as estimates. */
+    void doubt() {
+        isUnsure = true;
+    }
+
+    /** Returns whether this group collects the rare errors of many operations. */
+    boolean isFolded() {
+        return key.operation().equals(CountKey.OTHER_OPERATIONS);
+    }
+
+    private boolean lacksRoute() {
+        return key.equals(ErrorKey.WITHOUT_ROUTE);
+    }
+
+    long requests() {
+        return tally.requests().rounded();
+    }
+
+    long requests(Outcome outcome) {
+        return tally.requests(outcome).rounded();
+    }
+
+    /**
+     * Returns whether the group is noise: none of its traces is a request, as with a worker's
+     * polls, or it collects the requests that matched no route.
+     */
+    boolean isNoise() {
+        return lacksRoute() || requests(Outcome.BACKGROUND) == requests();
+    }
+
+    /** Returns the operations in which the error began, the most frequent first. */
+    List<Operation> operations() {
+        return mostFrequent(ErrorTally.Field.SPAN, ErrorGroup::operationOf).stream()
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    /**
+     * Returns the root operations of the affected requests with their counts, the most frequent
+     * first.
+     */
+    List<Map.Entry<Operation, Double>> roots() {
+        if (roots == null) {
+            roots = mostFrequent(ErrorTally.Field.ROOT, ErrorGroup::operationOf);
+        }
+        return roots;
+    }
+
+    private static Operation operationOf(List<String> value) {
+        return new Operation(value.get(0), value.get(1));
+    }
+
+    /**
+     * Returns whether {@link #roots} is complete, which it is not if there were too many different
+     * root operations.
+     */
+    boolean knowsAllRoots() {
+        return tally.values(ErrorTally.Field.ROOT).isComplete();
+    }
+
+    /** Returns a TraceQL filter that finds the spans with this error. */
+    String filter() {
+        if (lacksRoute()) {
+            String any =
+                    anyOf(
+                            ErrorTally.Field.SPAN,
+                            span -> OperationNamer.condition(span.get(0), span.get(1)),
+                            MAX_WITHOUT_ROUTE);
+            return "{ " + SpanOutcome.REFUSED.condition() + " && kind = server && (" + any + ") }";
+        }
+        if (isFolded()) {
+            String service =
+                    key.service().isEmpty() ? "" : " && " + ServiceNamer.condition(key.service());
+            return "{ " + SpanOutcome.ANY_ERROR + service + " }";
+        }
+        TraceCause error = tally.fields();
+        List<String> conditions =
+                new ArrayList<>(List.of(OperationNamer.condition(key.service(), key.operation())));
+        if (!error.getFilter().matches("(?s)(status|span:outcome) .*")) {
+            conditions.addFirst("status = error");
+        }
+        if (!error.getFilter().isEmpty()) {
+            conditions.add(error.getFilter());
+        }
+        String message =
+                key.message().isEmpty() || key.message().equals(ErrorKey.OTHER_MESSAGES)
+                        ? ""
+                        : " && "
+                                + ErrorKey.messageCondition(error.getMessageField(), key.message());
+        String spans = String.join(" && ", conditions);
+        // The operator &>> keeps both the span and its logged exception, so the filter can be
+        // applied to its own result.
+        return error.getLoggedFilter().isEmpty()
+                ? "{ " + spans + message + " }"
+                : "({ " + spans + " } &>> { " + error.getLoggedFilter() + message + " })";
+    }
+
+    private String anyOf(
+            ErrorTally.Field field, Function<List<String>, String> condition, int most) {
+        return mostFrequent(field, condition).stream()
+                .limit(most)
+                .map(Map.Entry::getKey)
+                .collect(Collectors.joining(") || (", "(", ")"));
+    }
+
+    /**
+     * Returns this group in the form of the API response.
+     *
+     * @param services maps the full name of a service to the name that is shown
+     */
+    ErrorReport.Group describe(
+            DiagnosisFilter selection,
+            UnaryOperator<String> services,
+            List<Long> counts,
+            String trend) {
+        List<ErrorReport.Message> messages =
+                mostFrequent(ErrorTally.Field.MESSAGE, List::getFirst).stream()
+                        .map(e -> new ErrorReport.Message(e.getKey(), rounded(e.getValue())))
+                        .toList();
+        var peers = mostFrequent(ErrorTally.Field.SPAN, span -> span.get(2));
+        String peer = peers.size() == 1 ? peers.getFirst().getKey() : key.peer();
+        var owners = mostFrequent(ErrorTally.Field.SPAN, List::getFirst);
+        long first = 1000 * selection.startSeconds();
+        long last = 1000 * selection.endSeconds() + 999;
+        return new ErrorReport.Group(
+                key.id(),
+                owners.size() == 1 ? services.apply(owners.getFirst().getKey()) : "",
+                key.operation(),
+                key.exceptionType(),
+                key.code(),
+                peer,
+                title(messages, peer),
+                mostFrequent(ErrorTally.Field.SPAN, List::getLast).getFirst().getKey(),
+                messages.stream().limit(MAX_MESSAGES).toList(),
+                requests(),
+                requests(Outcome.FAILED),
+                requests(Outcome.REFUSED),
+                requests(Outcome.HANDLED),
+                requests(Outcome.UNDECIDED),
+                requests(Outcome.CANCELLED),
+                requests(Outcome.BACKGROUND),
+                isNoise(),
+                isUnsure,
+                examinedTraces(),
+                trend,
+                counts,
+                Math.clamp(tally.firstEndMillis(), first, last),
+                Math.clamp(tally.lastEndMillis(), first, last),
+                selection.spans(filter()).query(),
+                roots().stream()
+                        .limit(MAX_ROOTS)
+                        .map(
+                                root ->
+                                        new ErrorReport.Root(
+                                                services.apply(root.getKey().service()),
+                                                root.getKey().name(),
+                                                rounded(root.getValue())))
+                        .toList(),
+                tally.examples().stream().limit(MAX_EXAMPLES).map(ErrorGroup::example).toList(),
+                (tally.fields().hasWithoutLog() ? ErrorKey.ofSpanAlone(tally.fields()) : key).id());
+    }
+
+    /**
+     * Returns from how many traces the counts of messages and root operations come. This is less
+     * than the group's number of traces if rare values were dropped.
+     */
+    private int examinedTraces() {
+        double counted =
+                Math.min(
+                        tally.values(ErrorTally.Field.MESSAGE).total(),
+                        tally.values(ErrorTally.Field.ROOT).total());
+        return Ints.saturatedCast(
+                Math.round((double) tally.traces() * counted / tally.requests().value()));
+    }
+
+    private String title(List<ErrorReport.Message> messages, String peer) {
+        String first = messages.getFirst().text();
+        if (messages.size() == 1 && !lacksRoute()) {
+            return first;
+        }
+        if (!key.message().isEmpty()) {
+            return key.message();
+        }
+        // Messages that were generated from a status code differ only in their address and path.
+        // End the title with the peer instead.
+        if (tally.fields().getMessageField().isEmpty() && !peer.isEmpty()) {
+            for (var own : mostFrequent(ErrorTally.Field.SPAN, span -> span.get(2))) {
+                int host = first.indexOf(" " + own.getKey());
+                if (host >= 0) {
+                    return first.substring(0, host + 1) + peer;
+                }
+            }
+        }
+        return first;
+    }
+
+    private <K> List<Map.Entry<K, Double>> mostFrequent(
+            ErrorTally.Field field, Function<List<String>, K> part) {
+        Map<K, Double> counts = new LinkedHashMap<>();
+        tally.values(field)
+                .mostFirst()
+                .forEach(
+                        value ->
+                                counts.merge(
+                                        part.apply(value.getKey()), value.getValue(), Double::sum));
+        return counts.entrySet().stream()
+                .sorted(Map.Entry.<K, Double>comparingByValue().reversed())
+                .toList();
+    }
+
+    /**
+     * Rounds a count of some of the group's requests, such as those with one message, so that it
+     * looks no more precise than their total.
+     */
+    private long rounded(double part) {
+        Count all = tally.requests();
+        return new Count(part, all.estimated() * part / all.value()).rounded();
+    }
+
+    private static ErrorReport.Example example(ErrorTally.Example error) {
+        return new ErrorReport.Example(
+                error.trace().toHex(),
+                HexFormat.of().toHexDigits(error.spanId()),
+                error.startMillis(),
+                error.message());
+    }
+}

@@ -1,0 +1,210 @@
+package io.tempo.querier.diagnosis.errors;
+
+import com.google.common.collect.Maps;
+import com.google.common.primitives.Ints;
+
+import io.tempo.core.cause.ErrorKey;
+import io.tempo.core.cause.Outcome;
+import io.tempo.core.counts.CountKey.Kind;
+import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.IncompleteTraces;
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.SampleSize;
+import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.diagnosis.traces.ServiceNames;
+import io.tempo.querier.facts.Count;
+import io.tempo.querier.facts.ErrorCounts;
+import io.tempo.querier.facts.ListMatchingTraces;
+
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * Groups the errors in a selection of traces by where and how they began, for the error report. Not
+ * thread-safe.
+ */
+public final class ErrorGroups {
+    private static final int MAX_GROUPS = 100;
+
+    /**
+     * The most groups for errors that differ only in their message. Further messages probably
+     * contain a variable part that was not recognized, and share one group.
+     */
+    private static final int MAX_MESSAGES_APART = 8;
+
+    private final FilteredTraces population;
+    private final ErrorCounts errors;
+    private final ErrorTimeline timeline;
+    private final List<ErrorGroup> groups;
+    private final UnaryOperator<String> services;
+
+    /** The number of traces whose errors all began in spans that have not arrived. */
+    private double incompleteRequests;
+
+    private ErrorGroups(FilteredTraces population, boolean withTrends) throws InterruptedException {
+        this.population = population;
+        errors = population.errors();
+        timeline = new ErrorTimeline(population, withTrends && errors.traces() > 0);
+        groups = group();
+        Set<String> names = new HashSet<>();
+        for (ErrorGroup group : groups) {
+            List<Operation> operations = group.operations();
+            operations.forEach(operation -> names.add(operation.service()));
+            group.roots().forEach(root -> names.add(root.getKey().service()));
+            // A trace with two of a group's messages counts twice.
+            if (population
+                            .marked()
+                            .requestsWith(group.key(), group.tally(), operations)
+                            .isEstimate()
+                    || (group.members().size() > 1 && errors.hasSeveralMessages(group.key()))) {
+                group.doubt();
+            }
+        }
+        services = ServiceNames.of(population, names);
+    }
+
+    /**
+     * Returns the error groups of a selection, counted in steps of {@code stepSeconds}. Each group
+     * has a trend from comparing it with the time before.
+     */
+    public static ErrorReport report(
+            DiagnosisSession session, DiagnosisFilter selection, long stepSeconds)
+            throws InterruptedException {
+        return new ErrorGroups(FilteredTraces.of(session, selection, stepSeconds, Kind.ERROR), true)
+                .report();
+    }
+
+    /**
+     * Returns all error groups in a set of traces, without comparing them with the time before. The
+     * population must have been created with {@code Kind.ERROR}.
+     */
+    public static List<ErrorReport.Group> groupsOf(FilteredTraces population)
+            throws InterruptedException {
+        ErrorGroups all = new ErrorGroups(population, false);
+        return all.groups.stream().map(all::describe).toList();
+    }
+
+    private ErrorReport.Group describe(ErrorGroup group) {
+        double[] counts = group.tally().requestsBySteps((int) population.plan().steps());
+        return group.describe(
+                population.selection(),
+                services,
+                Arrays.stream(counts).mapToObj(Math::round).toList(),
+                timeline.trendOf(group));
+    }
+
+    /**
+     * Returns who is affected by the error group with the given id; empty if there is no such
+     * group.
+     */
+    public static Optional<ErrorImpact> impact(
+            DiagnosisSession session, DiagnosisFilter selection, long stepSeconds, String id)
+            throws InterruptedException {
+        FilteredTraces population = FilteredTraces.of(session, selection, stepSeconds, Kind.ERROR);
+        ErrorGroups all = new ErrorGroups(population, true);
+        for (ErrorGroup group : all.groups) {
+            if (group.key().id().equals(id)) {
+                return Optional.of(new ImpactSearch(population, group).run(all.describe(group)));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private List<ErrorGroup> group() {
+        IncompleteTraces fragments = new IncompleteTraces(population.session().now());
+        Map<ErrorKey, ErrorGroup> byKey = new HashMap<>();
+        errors.tallies()
+                .forEach(
+                        (key, tally) -> {
+                            ErrorKey error = key.error();
+                            if (key.lacksCallee()
+                                    && fragments.isPassedOn(tally, errors.passedOn(error))) {
+                                incompleteRequests += errors.withoutCallees(error);
+                            } else {
+                                byKey.merge(
+                                        error,
+                                        new ErrorGroup(error, error, tally),
+                                        ErrorGroup::add);
+                            }
+                        });
+        Map<ErrorKey, Integer> messages = new HashMap<>();
+        Map<ErrorKey, ErrorGroup> shown = new HashMap<>();
+        for (ErrorGroup group : sorted(byKey.values())) {
+            ErrorKey others = group.key().withOtherMessages();
+            ErrorKey key =
+                    messages.merge(others, 1, Integer::sum) <= MAX_MESSAGES_APART
+                            ? group.key()
+                            : others;
+            shown.merge(key, new ErrorGroup(key, group.key(), group.tally()), ErrorGroup::add);
+        }
+        return sorted(shown.values());
+    }
+
+    /**
+     * Sorts groups with the worst first. Ties are broken by a hash, so the order is the same in
+     * every response.
+     */
+    private static List<ErrorGroup> sorted(Collection<ErrorGroup> groups) {
+        Map<ErrorGroup, long[]> ranks = Maps.toMap(groups, ErrorGroups::rankOf);
+        return groups.stream()
+                .sorted((a, b) -> Arrays.compare(ranks.get(b), ranks.get(a)))
+                .toList();
+    }
+
+    private static long[] rankOf(ErrorGroup group) {
+        long all = group.requests();
+        long unhandled = all - group.requests(Outcome.HANDLED);
+        return new long[] {
+            group.requests(Outcome.FAILED), unhandled, all, ListMatchingTraces.hashOf(group.key())
+        };
+    }
+
+    private ErrorReport report() throws InterruptedException {
+        Count total = population.marked().requestsWithErrors(_ -> true);
+        Map<ErrorGroup, Integer> news =
+                Maps.toMap(
+                        groups,
+                        one ->
+                                (one.isNoise() || one.isFolded() ? 2 : 0)
+                                        + (timeline.trendOf(one).isEmpty() ? 1 : 0));
+        List<ErrorReport.Group> described =
+                groups.stream()
+                        .sorted(Comparator.comparing(news::get))
+                        .limit(MAX_GROUPS)
+                        .map(this::describe)
+                        .toList();
+        int examined = Ints.saturatedCast(errors.traces());
+        return new ErrorReport(
+                requests(Outcome.FAILED),
+                requests(Outcome.REFUSED),
+                requests(Outcome.HANDLED),
+                requests(Outcome.UNDECIDED),
+                requests(Outcome.CANCELLED),
+                requests(Outcome.BACKGROUND),
+                Math.round(incompleteRequests),
+                total.isEstimate(),
+                new SampleSize(examined, total.rounded(), total.rounded() > examined),
+                population.selection().startSeconds() * 1000,
+                population.plan().stepSeconds() * 1000,
+                described,
+                groups.size() - described.size(),
+                Stream.concat(
+                                population.warnings().stream(),
+                                HighCardinalityNames.ofErrors(groups, services).stream())
+                        .toList());
+    }
+
+    private long requests(Outcome outcome) {
+        return errors.requests(outcome::equals).rounded();
+    }
+}

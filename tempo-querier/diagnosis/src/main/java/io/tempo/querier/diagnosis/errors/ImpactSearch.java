@@ -1,0 +1,162 @@
+package io.tempo.querier.diagnosis.errors;
+
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.ReportNumbers;
+import io.tempo.querier.diagnosis.SampleSize;
+import io.tempo.querier.diagnosis.WeightedTrace;
+import io.tempo.querier.diagnosis.traces.AttributeSampler;
+import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.facts.ErrorTally;
+import io.tempo.querier.facts.ListMatchingTraces;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * Finds who is affected by an error. It compares the attributes of requests that have the error
+ * with those of other requests to the same root operations.
+ */
+final class ImpactSearch {
+
+    private static final int EXAMPLES = 3;
+    private static final int DISTINCTIVE_IN_TEXT = 3;
+    private static final int MAX_ROOTS = 5;
+
+    private final FilteredTraces population;
+    private final ErrorGroup group;
+
+    ImpactSearch(FilteredTraces population, ErrorGroup group) {
+        this.population = population;
+        this.group = group;
+    }
+
+    ErrorImpact run(ErrorReport.Group described) throws InterruptedException {
+        ExamplePaths paths = paths();
+        int size = FieldShares.SAMPLE_SIZE;
+        LongStream errors = group.members().stream().mapToLong(ListMatchingTraces::hashOf);
+        AttributeSampler.Picked failing =
+                new AttributeSampler(population).pick(ListMatchingTraces.Test.ERROR, errors, size);
+        List<WeightedTrace> hit = scaled(paths.search(failing, population.selection()));
+        // Take the other requests from all traces, since the filter often selects only failed
+        // requests.
+        List<Operation> roots =
+                group.roots().stream().limit(MAX_ROOTS).map(Map.Entry::getKey).toList();
+        List<WeightedTrace> others =
+                paths.search(
+                        new AttributeSampler(population.everything())
+                                .without(group.members())
+                                .withAny(roots, size),
+                        population.selection());
+        List<ErrorImpact.Field> fields = FieldShares.compare(paths.fields(), hit, others);
+        fields.sort(Comparator.comparing(field -> !field.distinctive()));
+        SampleSize sample =
+                new SampleSize(hit.size(), described.requests(), described.requests() > hit.size());
+        String text = text(described, sample, fields);
+        return new ErrorImpact(
+                described, text, sample, SampleSize.of(others), fields, population.warnings());
+    }
+
+    /** Rescales the weights of a sample so that they add up to the group's number of requests. */
+    private List<WeightedTrace> scaled(List<WeightedTrace> sample) {
+        double factor =
+                group.tally().requests().value()
+                        / sample.stream().mapToDouble(WeightedTrace::weight).sum();
+        return sample.stream()
+                .map(
+                        one ->
+                                new WeightedTrace(
+                                        one.trace(),
+                                        factor * one.weight(),
+                                        one.key(),
+                                        one.sources()))
+                .toList();
+    }
+
+    /**
+     * Collects operations and attributes from up to {@link #EXAMPLES} traces with the error: first
+     * the newest of each root operation, then other recent ones.
+     */
+    private ExamplePaths paths() throws InterruptedException {
+        Set<Integer> roots = new HashSet<>();
+        List<ErrorTally.Example> firsts = new ArrayList<>();
+        List<ErrorTally.Example> rest = new ArrayList<>();
+        for (ErrorTally.Example example : group.tally().examples()) {
+            (roots.add(example.root()) ? firsts : rest).add(example);
+        }
+        ExamplePaths paths = new ExamplePaths();
+        paths.add(group.key());
+        for (ErrorTally.Example example :
+                Stream.concat(firsts.stream(), rest.stream()).limit(EXAMPLES).toList()) {
+            paths.add(
+                    population.session().trace(example.trace(), population.selection()),
+                    HexFormat.of().toHexDigits(example.spanId()));
+        }
+        return paths;
+    }
+
+    private String text(
+            ErrorReport.Group group, SampleSize sample, List<ErrorImpact.Field> fields) {
+        List<String> parts = new ArrayList<>();
+        parts.add(
+                (group.estimated() ? "about " : "")
+                        + ReportNumbers.count(group.requests(), "request")
+                        + rootsOf(group, this.group.knowsAllRoots()));
+        fields.stream()
+                .filter(ErrorImpact.Field::distinctive)
+                .map(ImpactSearch::text)
+                .distinct()
+                .limit(DISTINCTIVE_IN_TEXT)
+                .forEach(parts::add);
+        // Attributes are read only from the operations that the example traces have, so further
+        // root operations may add values.
+        boolean isLowerBound = sample.sampled() || group.roots().size() > EXAMPLES;
+        for (FieldRole role : List.of(FieldRole.TENANT, FieldRole.USER, FieldRole.POD)) {
+            fields.stream()
+                    .filter(field -> field.role().equals(role.word()))
+                    .filter(one -> role != FieldRole.POD || one.service().equals(group.service()))
+                    .findFirst()
+                    .filter(field -> !field.distinctive() || field.distinct() > 1)
+                    .map(field -> ReportNumbers.count(field.distinct(), role.noun(field.key())))
+                    .ifPresent(count -> parts.add((isLowerBound ? "at least " : "") + count));
+        }
+        return String.join("; ", parts);
+    }
+
+    /**
+     * Describes the group's root operations: the most frequent one with its share, or only their
+     * number if there were too many to count.
+     */
+    private static String rootsOf(ErrorReport.Group group, boolean areCounted) {
+        ErrorReport.Root root = group.roots().getFirst();
+        if (root.operation().isEmpty()) {
+            return "";
+        }
+        if (group.roots().size() == 1) {
+            return ", all " + root.operation();
+        }
+        return areCounted
+                ? ", "
+                        + ReportNumbers.percent(
+                                (double) root.requests() / (double) group.requests())
+                        + " "
+                        + root.operation()
+                : ", at least " + group.roots().size() + " operations";
+    }
+
+    private static String text(ErrorImpact.Field field) {
+        ErrorImpact.Value value = field.values().getFirst();
+        return "%s %s %s (others %s)"
+                .formatted(
+                        field.key().substring(field.key().indexOf('.') + 1),
+                        value.value(),
+                        ReportNumbers.percent(value.share()),
+                        ReportNumbers.percent(value.othersShare()));
+    }
+}

@@ -1,0 +1,71 @@
+package io.tempo.querier.diagnosis.incident;
+
+import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.querier.diagnosis.incident.series.Period;
+
+import java.util.Map;
+
+/**
+ * A period in which one subject, such as an error or the time spent in a dependency, differed from
+ * its baseline.
+ */
+sealed interface Anomaly permits ErrorAnomaly, DelayAnomaly, SilenceAnomaly {
+
+    /**
+     * Ranks anomalies, so that likely causes come before their consequences. The names are hashed
+     * into the IDs of incidents.
+     */
+    enum Kind {
+        /** No service has sent anything, which may be the fault of a collector. */
+        BLACKOUT,
+        FAILURES,
+        DELAY,
+        OTHER_ERRORS,
+        SILENCE
+    }
+
+    Kind kind();
+
+    /**
+     * Returns what differed. Its route is "" if the anomaly concerns all routes. If all services
+     * were silent, its service is "" too.
+     */
+    SeriesKey subject();
+
+    Period period();
+
+    /** Returns a size by which anomalies of the same kind can be compared. */
+    double harm();
+
+    /** Returns whether the anomaly would be an incident by itself. */
+    boolean isHarmful();
+
+    /**
+     * Returns the series that show the anomaly, each with the lowest duration bucket that counts as
+     * slow; 0 unless it is a delay.
+     */
+    Map<SeriesKey, Integer> buckets();
+
+    /** Returns whether both concern the same error or delay in any route, or the same traffic. */
+    boolean hasSubjectOf(Anomaly other);
+
+    default int from() {
+        return period().from();
+    }
+
+    default int to() {
+        return period().to();
+    }
+
+    default boolean isOver() {
+        return period().isOver();
+    }
+
+    default boolean overlaps(Anomaly other) {
+        return period().overlaps(other.period());
+    }
+
+    default boolean coincidesWith(Anomaly other) {
+        return period().coincidesWith(other.period());
+    }
+}

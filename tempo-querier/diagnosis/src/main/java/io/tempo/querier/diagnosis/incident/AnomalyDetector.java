@@ -1,0 +1,358 @@
+package io.tempo.querier.diagnosis.incident;
+
+import com.google.common.collect.Multimaps;
+
+import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.querier.diagnosis.incident.series.Baseline;
+import io.tempo.querier.diagnosis.incident.series.CallGraph;
+import io.tempo.querier.diagnosis.incident.series.DelaySignal;
+import io.tempo.querier.diagnosis.incident.series.ErrorSignal;
+import io.tempo.querier.diagnosis.incident.series.Period;
+import io.tempo.querier.diagnosis.incident.series.RequestSums;
+import io.tempo.querier.diagnosis.incident.series.SeriesSet;
+import io.tempo.querier.diagnosis.incident.series.Share;
+import io.tempo.querier.diagnosis.incident.series.Signal;
+import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.TimeSeries;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Finds the times in which routes had far more errors or slow requests than in the hour before, and
+ * decides which of them do enough harm to be incidents.
+ */
+final class AnomalyDetector {
+
+    /** An incident needs at least this many stored requests that failed or were slow. */
+    private static final int LEAST_REQUESTS = 5;
+
+    /**
+     * Fewer than {@link #LEAST_REQUESTS} failures are enough if they took this long together, as a
+     * single long job may.
+     */
+    private static final double LONG_MILLIS = 300_000;
+
+    /**
+     * Failures are an incident if they are at least this share of the requests, or at least {@link
+     * #MANY_FAILURES} in number.
+     */
+    private static final double FAILED_SHARE = 0.005;
+
+    private static final int MANY_FAILURES = 100;
+
+    /**
+     * An error is treated as one that fails requests, rather than as a handled one, if it fails at
+     * least this share of the requests that have it.
+     */
+    private static final double FAILING_SHARE = 0.2;
+
+    /**
+     * Errors that do not fail requests, such as handled ones, are an incident only if they hit at
+     * least this many requests, and at least {@link #OTHER_ERROR_SHARE} of all.
+     */
+    private static final int LEAST_OTHER_ERRORS = 20;
+
+    private static final double OTHER_ERROR_SHARE = 0.05;
+
+    /**
+     * To be an incident, a slowdown must show in at least this many time steps, or else cost ten
+     * minutes of waiting. Stalls of a few seconds are common.
+     */
+    private static final int LEAST_SLOW_STEPS = 4;
+
+    /**
+     * To be an incident, a slowdown must add this share to the total request time of its routes, or
+     * else add {@link #HANG_MILLIS} to each slow request.
+     */
+    private static final double ADDED_SHARE = 0.25;
+
+    private static final double HANG_MILLIS = 5000;
+
+    /**
+     * To be an incident, a slowdown must add this much waiting time in total, or else slow down at
+     * least half of the requests and at least {@link #LEAST_PREVAILING}.
+     */
+    private static final double LEAST_ADDED_MILLIS = 5000;
+
+    private static final int LEAST_PREVAILING = 30;
+
+    /**
+     * Slowdowns are searched for with several thresholds for "slow", so one slowdown can be found
+     * several times. It is dropped as a duplicate if those already found at the same time explain
+     * this share of its added waiting time.
+     */
+    private static final double MOST = 0.8;
+
+    /**
+     * A slowdown is looked for in each route, and also in all routes together if there are at most
+     * this many, since that needs all their time series in memory at once.
+     */
+    private static final int MAX_POOLED = 500;
+
+    private final SeriesSet series;
+    private final CallGraph graph;
+    private final List<Anomaly> found = new ArrayList<>();
+    private final List<ErrorAnomaly> outages = new ArrayList<>();
+
+    private AnomalyDetector(SeriesSet series, CallGraph graph) {
+        this.series = series;
+        this.graph = graph;
+    }
+
+    /** Finds the anomalies, but looks for no slowdowns in the {@code skipped} series. */
+    static List<Anomaly> in(SeriesSet series, CallGraph graph, Set<SeriesKey> skipped)
+            throws InterruptedException {
+        AnomalyDetector anomalies = new AnomalyDetector(series, graph);
+        series.services().forEach(anomalies::addErrors);
+        for (var group : series.ofAllRoutes().entrySet()) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+            if (group.getKey().kind().hasBuckets()) {
+                anomalies.addDelays(
+                        group.getKey(),
+                        group.getValue().stream().filter(key -> !skipped.contains(key)).toList());
+            }
+        }
+        return anomalies.found;
+    }
+
+    /**
+     * Finds the times in which a service had unusually many errors. Occurrences of an error that
+     * failed their request and ones that were handled are counted together. The two cannot be told
+     * apart reliably, because the caller's span that shows the handling may be in another block.
+     */
+    private void addErrors(String service) {
+        List<SeriesKey> errors = series.keysOf(service, key -> key.kind().isError());
+        List<SeriesKey> failures = new ArrayList<>();
+        Multimaps.asMap(
+                        Multimaps.index(
+                                errors, key -> key.ofAllRoutes().as(SeriesKey.Kind.FAILURES)))
+                .forEach(
+                        (subject, keys) -> {
+                            addErrorsInRoutes(subject, keys);
+                            if (keys.stream()
+                                    .allMatch(key -> key.kind() == SeriesKey.Kind.FAILURES)) {
+                                failures.addAll(keys);
+                            }
+                        });
+        // Also examine all failures together. Messages that differ in one word form many groups,
+        // each of which may be too rare to stand out.
+        if (failures.stream().map(SeriesKey::ofAllRoutes).distinct().count() > 1) {
+            addErrorsInRoutes(SeriesKey.of(service, "", SeriesKey.Kind.FAILURES), failures);
+        }
+        series.forgetRoutes();
+    }
+
+    private void addErrorsInRoutes(SeriesKey subject, List<SeriesKey> keys) {
+        Multimaps.asMap(Multimaps.index(keys, SeriesKey::route))
+                .forEach(
+                        (route, some) -> {
+                            if (!route.isEmpty()) {
+                                addErrorsOf(subject.in(route), some);
+                            }
+                        });
+        addErrorsOf(subject, keys);
+    }
+
+    private void addErrorsOf(SeriesKey subject, List<SeriesKey> keys) {
+        TimeSeries errors = series.sum(keys);
+        RequestSums ever = errors.between(0, series.grid().steps());
+        if (ever.stored() < LEAST_REQUESTS && ever.millis() < LONG_MILLIS) {
+            return;
+        }
+        Signal signal =
+                new ErrorSignal(
+                        keys, errors, series.requestsTo(subject.service(), subject.route()));
+        TimeSeries failures =
+                series.sum(
+                        keys.stream()
+                                .filter(key -> key.kind() == SeriesKey.Kind.FAILURES)
+                                .toList());
+        for (ChangePointSearch.Run run :
+                ChangePointSearch.in(signal, series.grid(), LONG_MILLIS, List.of())) {
+            boolean fails =
+                    failures.stored(run.from(), run.to())
+                            >= FAILING_SHARE * errors.stored(run.from(), run.to());
+            Share inside = Share.of(run.usual().limits(), run.from(), run.to());
+            RequestSums bad = inside.bad();
+            boolean isHarmful =
+                    fails
+                            ? (bad.stored() >= LEAST_REQUESTS || bad.millis() >= LONG_MILLIS)
+                                    && (inside.value() >= FAILED_SHARE
+                                            || bad.requests() >= MANY_FAILURES)
+                            : bad.stored() >= LEAST_OTHER_ERRORS
+                                    && inside.value() >= OTHER_ERROR_SHARE
+                                    && ChangePointSearch.isKnown(run.usual());
+            // The anomaly covers its first and last time step only in part, so the steps between
+            // them may show its error rate better.
+            Share inner = Share.of(run.usual().limits(), run.from() + 1, run.to() - 1);
+            boolean isClearer =
+                    inner.bad().stored() >= LEAST_REQUESTS && inner.value() > inside.value();
+            ErrorAnomaly anomaly =
+                    new ErrorAnomaly(
+                            subject.error().isEmpty() ? withMainPeer(subject, keys, run) : subject,
+                            periodOf(run),
+                            run.usual().limits().buckets(),
+                            isHarmful,
+                            fails,
+                            bad.requests() - run.usual().share() * inside.all().requests(),
+                            new Share(run.usual().all(), run.usual().bad()),
+                            isClearer ? inner : inside);
+            found.add(anomaly);
+            if (fails && isHarmful && inside.value() >= Baseline.DISTORTING_SHARE) {
+                outages.add(anomaly);
+            }
+        }
+    }
+
+    /**
+     * Returns the subject of all failures with the dependency whose calls have most of them, if
+     * there is one. So the culprit is the same before and after a single error stands out.
+     */
+    private SeriesKey withMainPeer(
+            SeriesKey subject, List<SeriesKey> keys, ChangePointSearch.Run run) {
+        double all = run.usual().limits().bad(run.from(), run.to()).stored();
+        return Multimaps.asMap(Multimaps.index(keys, SeriesKey::peer)).entrySet().stream()
+                .filter(peer -> 2 * series.sum(peer.getValue()).stored(run.from(), run.to()) > all)
+                .findFirst()
+                .map(peer -> subject.withPeer(peer.getKey()))
+                .orElse(subject);
+    }
+
+    /** Returns the outages of a series' route, of its service, and of the services it calls. */
+    private List<Period> outagesOf(SeriesKey key) {
+        CallGraph.Node own = CallGraph.service(key.service());
+        return outages.stream()
+                .filter(
+                        one ->
+                                one.subject().route().isEmpty()
+                                        ? graph.leadsTo(
+                                                own, CallGraph.service(one.subject().service()))
+                                        : one.subject().service().equals(key.service())
+                                                && one.subject().route().equals(key.route()))
+                .map(Anomaly::period)
+                .toList();
+    }
+
+    private void addDelays(SeriesKey ofAll, List<SeriesKey> routes) {
+        Map<SeriesKey, TimeSeries> members = new LinkedHashMap<>();
+        long bytes = 0;
+        for (SeriesKey key : routes) {
+            TimeSeries one = series.sum(List.of(key));
+            addDelaysOf(key, Map.of(key, one));
+            if (routes.size() <= MAX_POOLED) {
+                members.put(key, one);
+                bytes += one.memoryBytes();
+                series.hold(bytes);
+            }
+        }
+        if (members.size() > 1) {
+            addDelaysOf(ofAll, members);
+        }
+        series.forgetRoutes();
+    }
+
+    /**
+     * Finds the times in which requests spent unusually long on one thing, such as their calls to
+     * one database. It tries several thresholds for "slow". If several show the same slowdown, the
+     * highest is kept, since it gives the clearest start and end.
+     */
+    private void addDelaysOf(SeriesKey subject, Map<SeriesKey, TimeSeries> members) {
+        List<Anomaly> kept = new ArrayList<>();
+        List<Period> excluded = outagesOf(subject);
+        for (Signal signal : DelaySignal.of(members, series.grid())) {
+            for (ChangePointSearch.Run run :
+                    ChangePointSearch.in(
+                            signal, series.grid(), Double.POSITIVE_INFINITY, excluded)) {
+                Anomaly anomaly = delayOf(subject, members, run);
+                double known =
+                        kept.stream()
+                                .filter(
+                                        one ->
+                                                one.isHarmful()
+                                                        && mayRepeat(
+                                                                one.period(), anomaly.period()))
+                                .mapToDouble(Anomaly::harm)
+                                .sum();
+                if (anomaly.harm() > 0 && known < MOST * anomaly.harm()) {
+                    kept.add(anomaly);
+                }
+            }
+        }
+        found.addAll(kept);
+    }
+
+    /** A slowdown that creeps in passes a lower threshold much earlier, and that is its start. */
+    private static boolean mayRepeat(Period higher, Period lower) {
+        return higher.from() < lower.to()
+                && lower.from() < higher.to()
+                && higher.startSecond() - lower.startSecond() <= Incidents.RECURRENCE.toSeconds();
+    }
+
+    private Anomaly delayOf(
+            SeriesKey subject, Map<SeriesKey, TimeSeries> members, ChangePointSearch.Run run) {
+        Baseline usual = run.usual();
+        Share inside = Share.of(usual.limits(), run.from(), run.to());
+        double unusual = 1 - usual.share() / inside.value();
+        double added = 0;
+        double usualTime = 0;
+        RequestSums good = RequestSums.NONE;
+        for (var limit : usual.limits().buckets().entrySet()) {
+            TimeSeries times = members.get(limit.getKey());
+            RequestSums slow = times.between(run.from(), run.to(), limit.getValue());
+            int start = usual.end() - TimeGrid.USUAL;
+            RequestSums before =
+                    times.between(start, usual.end())
+                            .minus(times.between(start, usual.end(), limit.getValue()));
+            TimeSeries requests = series.requestsTo(subject.service(), limit.getKey().route());
+            added +=
+                    unusual
+                            * (subject.kind() == SeriesKey.Kind.CALLS && slow.calls() > 0
+                                    ? slow.millis()
+                                            * (1
+                                                    - slow.requests()
+                                                            * before.meanCalls()
+                                                            / slow.calls())
+                                    : slow.millis() - slow.requests() * before.meanMillis());
+            usualTime +=
+                    times.between(run.from(), run.to()).requests()
+                            * requests.between(start, usual.end()).meanMillis();
+            // Add up what the slow requests would have taken at their route's usual speed. This
+            // gives the 5 ms in a figure such as "5 ms → 104 ms".
+            good =
+                    good.plus(
+                            new RequestSums(
+                                    slow.requests(),
+                                    slow.stored(),
+                                    slow.requests() * before.meanCalls(),
+                                    slow.requests() * before.meanMillis()));
+        }
+        boolean isHarmful =
+                ChangePointSearch.isKnown(usual)
+                        && inside.bad().stored() >= LEAST_REQUESTS
+                        && (run.badSteps() >= LEAST_SLOW_STEPS || added >= 2 * LONG_MILLIS)
+                        && (added >= LEAST_ADDED_MILLIS
+                                || (inside.value() >= 0.5
+                                        && inside.bad().stored() >= LEAST_PREVAILING))
+                        && (added >= ADDED_SHARE * usualTime
+                                || added >= HANG_MILLIS * inside.bad().requests());
+        return new DelayAnomaly(
+                subject,
+                periodOf(run),
+                usual.limits().buckets(),
+                isHarmful,
+                added,
+                good,
+                inside.bad());
+    }
+
+    private Period periodOf(ChangePointSearch.Run run) {
+        int slack = 3 * (run.to() - run.from() - run.badSteps()) / Math.max(1, run.badSteps());
+        return new Period(series.grid(), run.from(), run.to(), run.isOver(), slack);
+    }
+}

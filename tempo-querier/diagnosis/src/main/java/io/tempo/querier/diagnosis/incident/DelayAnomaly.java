@@ -1,0 +1,46 @@
+package io.tempo.querier.diagnosis.incident;
+
+import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.querier.diagnosis.incident.series.Period;
+import io.tempo.querier.diagnosis.incident.series.RequestSums;
+
+import java.util.Map;
+
+/**
+ * A period in which requests spent far longer on one thing than in the baseline, or called it far
+ * more often.
+ *
+ * @param addedMillis the waiting time that the delay has added, for all requests together
+ * @param slow the slow requests
+ * @param usual the same requests, had they been as fast as in the baseline
+ */
+record DelayAnomaly(
+        SeriesKey subject,
+        Period period,
+        Map<SeriesKey, Integer> buckets,
+        boolean isHarmful,
+        double addedMillis,
+        RequestSums usual,
+        RequestSums slow)
+        implements Anomaly {
+
+    @Override
+    public Kind kind() {
+        return Kind.DELAY;
+    }
+
+    @Override
+    public double harm() {
+        return addedMillis;
+    }
+
+    @Override
+    public boolean hasSubjectOf(Anomaly other) {
+        return other instanceof DelayAnomaly
+                && subject.ofAllRoutes().equals(other.subject().ofAllRoutes());
+    }
+
+    boolean hasMoreCalls() {
+        return subject.kind() == SeriesKey.Kind.CALLS;
+    }
+}

@@ -1,0 +1,121 @@
+package io.tempo.querier.diagnosis.incident;
+
+import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.names.OperationNamer;
+import io.tempo.querier.diagnosis.changes.BadCalls;
+import io.tempo.querier.diagnosis.errors.ErrorImpact;
+import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.incident.series.CallGraph;
+import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.facts.Count;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Describes a slowdown, from the slow requests among the traces of its time. */
+record DelayDescriber(DetectedIncident detected, FilteredTraces population, IncidentText wording) {
+
+    /** Returns the findings; empty if none of the traces was slow. */
+    Optional<Findings> describe(DelayAnomaly cause, boolean withAttributes)
+            throws InterruptedException {
+        SlowRequests slow = slowRequests(cause);
+        Optional<SlowRequests.Slowest> slowest = slow.slowest();
+        if (slowest.isEmpty()) {
+            return Optional.empty();
+        }
+        SlowRequests.Slowest span = slowest.get();
+        DelayAnomaly measured = detected.fault().inOneRoute(cause, DelayAnomaly.class);
+        long requests = new Count(slow.traces(), slow.isExact() ? 0 : slow.traces()).rounded();
+        List<ErrorReport.Root> routes =
+                Findings.mostFirst(
+                        slow.roots().stream()
+                                .map(
+                                        root ->
+                                                new ErrorReport.Root(
+                                                        wording.shown(root.service()),
+                                                        root.operation(),
+                                                        root.requests())));
+        return Optional.of(
+                new Findings(
+                        measured.hasMoreCalls() ? IncidentKind.MORE_CALLS : IncidentKind.SLOWER,
+                        cause,
+                        measured,
+                        title(measured),
+                        wording.harm(
+                                requests == 1 ? "was slow" : "were slow",
+                                requests,
+                                !slow.isExact(),
+                                routes),
+                        null,
+                        spans(span, measured, withAttributes),
+                        new Findings.Requests(
+                                requests,
+                                !slow.isExact(),
+                                routes,
+                                1000 * slow.seconds().getMin(),
+                                1000 * slow.seconds().getMax() + 999)));
+    }
+
+    private SlowRequests slowRequests(DelayAnomaly cause) throws InterruptedException {
+        Map<SeriesKey, Integer> buckets = new HashMap<>();
+        double expected = 0;
+        for (Anomaly anomaly : detected.fault().worstOfEachSubject(Anomaly.Kind.DELAY)) {
+            if (anomaly instanceof DelayAnomaly delay
+                    && (delay.isHarmful() || delay.equals(cause))) {
+                buckets.putAll(delay.buckets());
+                expected += delay.slow().stored();
+            }
+        }
+        return SlowRequests.of(population, buckets, expected);
+    }
+
+    private String title(DelayAnomaly measured) {
+        Fault fault = detected.fault();
+        List<MissingCalls.Callee> missing =
+                MissingCalls.of(measured, detected.series(), fault.graph());
+        if (!missing.isEmpty()) {
+            return wording.waitsFor(measured, missing);
+        }
+        CallGraph.Node suspect = fault.suspect(Anomaly.Kind.DELAY);
+        long callers =
+                fault.anomalies().stream()
+                        .filter(
+                                one ->
+                                        one instanceof DelayAnomaly
+                                                && fault.graph()
+                                                        .suspectOf(one.subject())
+                                                        .equals(suspect))
+                        .map(one -> one.subject().service())
+                        .distinct()
+                        .count();
+        return !suspect.isService() && callers > 1
+                ? wording.slowFor(suspect, callers)
+                : wording.delay(measured, suspect);
+    }
+
+    private Findings.Spans spans(
+            SlowRequests.Slowest span, DelayAnomaly measured, boolean withAttributes)
+            throws InterruptedException {
+        String condition = OperationNamer.condition(span.service(), span.operation());
+        double added = measured.slow().meanMillis() - measured.usual().meanMillis();
+        // A wait in a queue, or a repeated call, makes no single span of the operation long.
+        boolean isSpanSlow =
+                span.example() != null && !measured.hasMoreCalls() && span.millis() > added / 2;
+        double slowMillis = Math.max(span.millis() / 2, span.millis() - added / 2);
+        List<ErrorImpact.Field> shared =
+                withAttributes && isSpanSlow
+                        ? BadCalls.slowerThan(span.service(), span.operation(), slowMillis)
+                                .shared(population, span.example())
+                        : List.of();
+        String affected =
+                isSpanSlow ? condition + " && duration > " + (long) slowMillis + "ms" : condition;
+        return new Findings.Spans(
+                span.operation(),
+                population.selection().spans("{ " + condition + " }").query(),
+                "{ " + affected + " }",
+                span.example(),
+                shared);
+    }
+}

@@ -1,0 +1,241 @@
+package io.tempo.querier.diagnosis.incident;
+
+import io.tempo.core.index.facts.Deployment;
+import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.incident.series.CallGraph;
+import io.tempo.querier.diagnosis.incident.series.SeriesSet;
+import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.TimeSeries;
+
+import java.util.ArrayList;
+import java.util.IntSummaryStatistics;
+import java.util.List;
+import java.util.Set;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+
+/**
+ * A {@link Fault} with its start and end, and the time series in which it was found. Times are Unix
+ * seconds.
+ *
+ * @param end the second after the fault's last step; if it is ongoing, the end of the queried time
+ *     range
+ */
+record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boolean isOngoing) {
+
+    /**
+     * If no later requests show that an anomaly is over, it counts as ongoing for this many time
+     * steps after its last affected request.
+     */
+    private static final int UNCERTAIN_STEPS = 2 * TimeGrid.SLICE;
+
+    /** An error rate from which requests are failing, however long that has been so. */
+    private static final double MOST = 0.5;
+
+    /** So many requests without the fault, after its last affected one, count as a recovery. */
+    private static final int RECOVERY_REQUESTS = 5;
+
+    /**
+     * Finds the incidents of one environment.
+     *
+     * @param skipped the series that are not searched for slowdowns
+     * @param arrivedSecond all spans before this second have arrived; silences are searched only up
+     *     to it
+     * @param rangeEnd the last second of the queried time range
+     */
+    static List<DetectedIncident> in(
+            SeriesSet series, Set<SeriesKey> skipped, long arrivedSecond, long rangeEnd)
+            throws InterruptedException {
+        TimeGrid grid = series.grid();
+        CallGraph graph = new CallGraph(series);
+        List<Anomaly> anomalies = new ArrayList<>(AnomalyDetector.in(series, graph, skipped));
+        anomalies.addAll(
+                SilenceDetector.in(
+                        series, graph, Math.clamp(grid.stepOf(arrivedSecond), 0, grid.steps())));
+        return of(Fault.among(anomalies, graph), series, rangeEnd);
+    }
+
+    /** Finds errors and slowdowns among the traces of a filter, which may stop without a fault. */
+    static List<DetectedIncident> inFiltered(SeriesSet series, long rangeEnd)
+            throws InterruptedException {
+        CallGraph graph = new CallGraph(series);
+        return of(
+                Fault.among(AnomalyDetector.in(series, graph, Set.of()), graph), series, rangeEnd);
+    }
+
+    private static List<DetectedIncident> of(List<Fault> faults, SeriesSet series, long rangeEnd) {
+        return faults.stream().map(fault -> of(fault, series, rangeEnd)).toList();
+    }
+
+    private static DetectedIncident of(Fault fault, SeriesSet series, long rangeEnd) {
+        TimeGrid grid = series.grid();
+        Anomaly worst = fault.worst();
+        IntSummaryStatistics steps =
+                fault.main()
+                        .filter(Anomaly::isHarmful)
+                        .flatMapToInt(one -> IntStream.of(one.from(), one.to()))
+                        .summaryStatistics();
+        long start = grid.second(steps.getMin());
+        long last = grid.second(steps.getMax());
+        long uncertain = (long) (UNCERTAIN_STEPS + worst.period().slack()) * grid.stepSeconds();
+        boolean isOngoing = !worst.isOver() && last + uncertain > rangeEnd;
+        long end = isOngoing ? Math.max(start + 1, rangeEnd) : last;
+        boolean isOutage =
+                worst instanceof ErrorAnomaly errors
+                        && errors.fails()
+                        && errors.inside().value() >= MOST;
+        // After a day, a change is the new baseline.
+        return end - start >= TimeGrid.DAY_SECONDS && !isOutage
+                ? new DetectedIncident(fault, series, start, start + TimeGrid.DAY_SECONDS, false)
+                : new DetectedIncident(fault, series, start, end, isOngoing);
+    }
+
+    Anomaly.Kind kind() {
+        return fault.worst().kind();
+    }
+
+    /** Returns the anomaly that gives the incident its title. */
+    Anomaly cause() {
+        return fault.cause(kind());
+    }
+
+    /** Returns the environment of the affected services; "" if they state none, or several. */
+    String environment() {
+        List<String> all =
+                series.deploymentsOf(cause().buckets().keySet()).stream()
+                        .map(Deployment::environment)
+                        .distinct()
+                        .toList();
+        return all.size() == 1 ? all.getFirst() : "";
+    }
+
+    /** Limits a TraceQL search to the incident's environment, if its tenant has several. */
+    String inEnvironment(String query) {
+        return series.environment()
+                .map(
+                        name ->
+                                DiagnosisFilter.of(query, 0, 0)
+                                        .keptSpans("{ " + Deployment.condition(name) + " }", "")
+                                        .query())
+                .orElse(query);
+    }
+
+    /** Returns whether other environments have traces that look like those of this incident. */
+    boolean showsElsewhere() {
+        Anomaly cause = cause();
+        ToDoubleFunction<SeriesSet> affected =
+                set -> set.sumAligned(cause.buckets(), 1).stored(cause.from(), cause.to(), 1);
+        return series.environment().isPresent()
+                && !isSilence()
+                && affected.applyAsDouble(series.ofAllEnvironments())
+                        > affected.applyAsDouble(series);
+    }
+
+    IncidentId id() {
+        return idIn(series.environment().orElse(""));
+    }
+
+    /**
+     * Returns whether an ID has this incident's cause. It may have been made while the tenant had
+     * only one environment.
+     */
+    boolean hasCauseOf(IncidentId id) {
+        return id().cause().equals(id.cause()) || idIn("").cause().equals(id.cause());
+    }
+
+    private IncidentId idIn(String environment) {
+        String cause = fault.suspect(kind()).name() + " " + symptom();
+        return IncidentId.of(
+                start, kind(), environment.isEmpty() ? cause : cause + " " + environment);
+    }
+
+    /**
+     * Returns the part of the incident's id that tells it from other incidents that blame the same
+     * service or dependency. It names the error, what was slow, or the traffic that stopped.
+     */
+    private String symptom() {
+        return switch (cause()) {
+            case DelayAnomaly delay -> delay.subject().kind().toString();
+            case SilenceAnomaly silence ->
+                    silence.isBlackout()
+                            ? silence.subject().kind().toString()
+                            : fault.silenceName(silence);
+            case ErrorAnomaly errors -> {
+                // Leave the error out of the id if callers report it: each words an outage
+                // differently, and any of them may have the most errors.
+                boolean isSeenByCallers =
+                        !fault.suspect(kind())
+                                .equals(CallGraph.service(errors.subject().service()));
+                yield isSeenByCallers && !isFailing() ? "" : fault.errorOf(kind());
+            }
+        };
+    }
+
+    boolean isSilence() {
+        return fault.worst() instanceof SilenceAnomaly;
+    }
+
+    /**
+     * Returns whether most requests have failed for as far back as was read, so that there is no
+     * healthy time to compare with.
+     */
+    boolean isFailing() {
+        return fault.main()
+                .allMatch(one -> one instanceof ErrorAnomaly errors && !errors.hasBaseline());
+    }
+
+    /** Returns whether the incident may continue beyond the time that was read. */
+    boolean isCutOff() {
+        return isOngoing && fault.worst().to() + UNCERTAIN_STEPS >= series.grid().steps();
+    }
+
+    /**
+     * Returns whether requests show that the fault has ended. They do not if its routes have had no
+     * traffic since.
+     */
+    boolean hasRecovered() {
+        Anomaly worst = fault.worst();
+        SeriesKey subject = worst.subject();
+        TimeSeries requests =
+                switch (worst) {
+                    case ErrorAnomaly _, DelayAnomaly _ ->
+                            series.requestsTo(subject.service(), subject.route());
+                    case SilenceAnomaly _ -> series.sum(worst.buckets().keySet());
+                };
+        return !isOngoing
+                && (worst.isOver()
+                        || requests.stored(worst.to(), series.grid().steps()) >= RECOVERY_REQUESTS);
+    }
+
+    /** Returns whether this incident has the culprit of an earlier one, and soon follows it. */
+    boolean repeats(DetectedIncident earlier) {
+        return start <= earlier.end + Incidents.RECURRENCE.toSeconds()
+                && kind() == earlier.kind()
+                && series.environment().equals(earlier.series.environment())
+                && (fault.suspect(kind()).equals(earlier.fault.suspect(kind()))
+                        || earlier.fault.isAlike(fault));
+    }
+
+    /** Returns whether a later incident has the same symptoms, and ends no later than this one. */
+    boolean contains(DetectedIncident later) {
+        return later.start < end
+                && later.end <= end + ChangePointSearch.GAP_SECONDS
+                && fault.isAlike(later.fault);
+    }
+
+    /**
+     * Returns whether the incident overlaps a time range. A stop in traffic that continues after
+     * the range counts only if it could have been detected within the range: by then, it must have
+     * lasted long enough, and enough requests must be missing.
+     */
+    boolean isIn(DiagnosisFilter range) {
+        int last = series.grid().stepOf(range.endSeconds() + 1);
+        return end > range.startSeconds()
+                && start <= range.endSeconds()
+                && (!(fault.worst() instanceof SilenceAnomaly silence)
+                        || last >= silence.to()
+                        || (last - silence.from() >= SilenceDetector.LEAST_STEPS
+                                && silence.missingBefore(last) >= SilenceDetector.LEAST_MISSING));
+    }
+}

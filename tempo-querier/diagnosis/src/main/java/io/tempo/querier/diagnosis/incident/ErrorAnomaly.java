@@ -1,0 +1,46 @@
+package io.tempo.querier.diagnosis.incident;
+
+import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.querier.diagnosis.incident.series.Period;
+import io.tempo.querier.diagnosis.incident.series.Share;
+
+import java.util.Map;
+
+/**
+ * A period in which far more requests had an error than in the baseline.
+ *
+ * @param fails whether the error fails requests, rather than being handled or a refusal
+ * @param extraRequests the requests with the error beyond those that the baseline predicts
+ */
+record ErrorAnomaly(
+        SeriesKey subject,
+        Period period,
+        Map<SeriesKey, Integer> buckets,
+        boolean isHarmful,
+        boolean fails,
+        double extraRequests,
+        Share before,
+        Share inside)
+        implements Anomaly {
+
+    @Override
+    public Kind kind() {
+        return fails ? Kind.FAILURES : Kind.OTHER_ERRORS;
+    }
+
+    @Override
+    public double harm() {
+        return extraRequests;
+    }
+
+    @Override
+    public boolean hasSubjectOf(Anomaly other) {
+        return other instanceof ErrorAnomaly
+                && subject.ofAllRoutes().equals(other.subject().ofAllRoutes());
+    }
+
+    /** Returns whether the time before had enough requests to compare with. */
+    boolean hasBaseline() {
+        return before.all().stored() >= ChangePointSearch.LEAST_USUAL_REQUESTS;
+    }
+}

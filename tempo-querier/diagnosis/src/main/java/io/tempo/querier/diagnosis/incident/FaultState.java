@@ -1,0 +1,93 @@
+package io.tempo.querier.diagnosis.incident;
+
+import io.tempo.querier.diagnosis.incident.series.CallGraph;
+
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * What an alert needs to know about the latest state of a fault.
+ *
+ * @param id the ID of the incident
+ * @param kind the symptom that makes the fault so severe; never {@link IncidentKind#FAILING}
+ * @param suspects everything to which a symptom points. The culprit may move among these while the
+ *     fault goes on
+ * @param since the start of the fault's first occurrence
+ * @param end the last time at which the fault showed
+ * @param incident empty if it was not described
+ */
+public record FaultState(
+        String id,
+        String environment,
+        IncidentKind kind,
+        Severity severity,
+        Culprit culprit,
+        Set<Culprit> suspects,
+        Phase phase,
+        Instant since,
+        Instant end,
+        int occurrences,
+        Optional<IncidentReport.Incident> incident) {
+
+    /** How far a fault has come, in the order of the attention that it needs. */
+    public enum Phase {
+        ONGOING,
+        /** It no longer shows, but only because its routes have no requests. */
+        WITHOUT_TRAFFIC,
+        RECOVERED,
+        /** It has lasted for a day. */
+        BASELINE
+    }
+
+    /**
+     * A service, or a dependency that sends no spans. The other name is "", and both are if all
+     * services are silent.
+     */
+    public record Culprit(String service, String dependency) {
+
+        private static Culprit of(CallGraph.Node node, IncidentText wording) {
+            return node.isService()
+                    ? new Culprit(node.name().isEmpty() ? "" : wording.shown(node.name()), "")
+                    : new Culprit("", node.name());
+        }
+    }
+
+    static FaultState of(RatedIncident rated, Optional<IncidentReport.Incident> incident) {
+        DetectedIncident detected = rated.detected();
+        // All occurrences get the kind and the culprit of the first.
+        Fault first = rated.first().fault();
+        Anomaly.Kind symptom = rated.rating().anomaly().kind();
+        IncidentText wording = IncidentText.of(detected);
+        return new FaultState(
+                detected.id().text(),
+                detected.environment(),
+                switch (first.cause(symptom)) {
+                    case ErrorAnomaly _ -> IncidentKind.ERRORS;
+                    case DelayAnomaly delay ->
+                            delay.hasMoreCalls() ? IncidentKind.MORE_CALLS : IncidentKind.SLOWER;
+                    case SilenceAnomaly _ -> IncidentKind.FEWER_CALLS;
+                },
+                rated.severity(),
+                Culprit.of(first.suspect(symptom), wording),
+                detected.fault().suspects().stream()
+                        .map(node -> Culprit.of(node, wording))
+                        .collect(Collectors.toSet()),
+                phaseOf(rated),
+                Instant.ofEpochSecond(rated.first().start()),
+                Instant.ofEpochSecond(detected.end()),
+                rated.occurrences(),
+                incident);
+    }
+
+    private static Phase phaseOf(RatedIncident rated) {
+        if (rated.hasLastedADay()) {
+            return Phase.BASELINE;
+        }
+        if (rated.detected().isOngoing()) {
+            return Phase.ONGOING;
+        }
+        return rated.detected().hasRecovered() ? Phase.RECOVERED : Phase.WITHOUT_TRAFFIC;
+    }
+}

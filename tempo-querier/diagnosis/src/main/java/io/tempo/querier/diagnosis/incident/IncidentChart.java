@@ -1,0 +1,97 @@
+package io.tempo.querier.diagnosis.incident;
+
+import io.tempo.querier.diagnosis.ReportNumbers;
+import io.tempo.querier.diagnosis.incident.series.RequestSums;
+import io.tempo.querier.diagnosis.incident.series.SeriesSet;
+import io.tempo.querier.diagnosis.incident.series.Share;
+import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.TimeSeries;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiFunction;
+
+/** Computes an incident's figure over time, from the series in which it was detected. */
+final class IncidentChart {
+
+    private static final int MAX_POINTS = 90;
+
+    /** The time that is shown before the incident: a quarter of its length, and at least this. */
+    private static final long LEAD_SECONDS = 900;
+
+    /**
+     * A figure as a function of the steps from one to before another.
+     *
+     * @param value gives null if there were no requests
+     */
+    private record Measure(String title, String unit, BiFunction<Integer, Integer, Double> value) {}
+
+    private IncidentChart() {}
+
+    /**
+     * Returns the chart from before the fault's first occurrence to the last step that was read.
+     */
+    static IncidentReport.Chart of(RatedIncident incident, Anomaly measured) {
+        SeriesSet series = incident.detected().series();
+        TimeGrid grid = series.grid();
+        long start = incident.first().start();
+        long lead = Math.max(LEAD_SECONDS, (incident.detected().end() - start) / 4);
+        long from = Math.max(grid.firstSecond(), start - lead);
+        // The last step may be incomplete.
+        long end = grid.second(grid.steps() - 1);
+        long unit = grid.seconds(grid.stepOf(from), grid.stepOf(from) + 1);
+        long step = unit * Math.max(1, Math.ceilDiv(end - from, unit * MAX_POINTS));
+        long first = Math.floorDiv(from, step) * step;
+        Measure measure = measureOf(measured, series);
+        List<Double> values = new ArrayList<>();
+        for (long second = first; second < end; second += step) {
+            Double value =
+                    measure.value.apply(
+                            grid.stepOf(second), grid.stepOf(Math.min(end, second + step)));
+            values.add(value == null ? null : ReportNumbers.rounded(value));
+        }
+        return new IncidentReport.Chart(
+                measure.title, measure.unit, 1000 * first, 1000 * step, values);
+    }
+
+    private static Measure measureOf(Anomaly anomaly, SeriesSet series) {
+        TimeSeries own = series.sum(anomaly.buckets().keySet());
+        String route = anomaly.subject().route();
+        String of = route.isEmpty() ? "" : " of " + route;
+        return switch (anomaly) {
+            case ErrorAnomaly errors -> {
+                TimeSeries all = series.requestsTo(errors.subject().service(), route);
+                yield new Measure(
+                        "Error rate" + of,
+                        "share",
+                        (from, to) -> {
+                            Share share = new Share(all.between(from, to), own.between(from, to));
+                            return share.all().stored() == 0 ? null : share.value();
+                        });
+            }
+            case DelayAnomaly delay ->
+                    new Measure(
+                            (delay.hasMoreCalls()
+                                            ? "Calls per request"
+                                            : "Mean time in the slow part")
+                                    + of,
+                            delay.hasMoreCalls() ? "calls" : "ms",
+                            (from, to) -> {
+                                RequestSums sums = own.between(from, to);
+                                if (sums.stored() == 0) {
+                                    return null;
+                                }
+                                return delay.hasMoreCalls() ? sums.meanCalls() : sums.meanMillis();
+                            });
+            case SilenceAnomaly _ ->
+                    new Measure(
+                            "Requests per minute" + of,
+                            "perMinute",
+                            (from, to) ->
+                                    60
+                                            * own.between(from, to).requests()
+                                            / (double)
+                                                    Math.max(1, series.grid().seconds(from, to)));
+        };
+    }
+}

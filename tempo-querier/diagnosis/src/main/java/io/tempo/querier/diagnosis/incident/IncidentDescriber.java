@@ -1,0 +1,179 @@
+package io.tempo.querier.diagnosis.incident;
+
+import io.tempo.core.names.MessageNormalizer;
+import io.tempo.querier.diagnosis.ReportNumbers;
+import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
+import io.tempo.querier.diagnosis.incident.Incidents.Detail;
+import io.tempo.querier.diagnosis.incident.series.CallGraph;
+import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.traces.FilteredTraces;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+
+/**
+ * Turns a {@link RatedIncident} into the incident that users see. The describer of its kind finds
+ * the root cause and the affected requests; this class adds what all kinds have. Not thread-safe.
+ */
+final class IncidentDescriber {
+
+    private static final int MAX_CONSEQUENCES = 3;
+    private static final int MAX_ROUTES = 5;
+
+    private final RatedIncident rated;
+    private final DetectedIncident detected;
+    private final Fault fault;
+    private final FilteredTraces population;
+    private final Set<Detail> details;
+    private final IncidentText wording;
+    private final ErrorDescriber errors;
+
+    /**
+     * Creates a describer. {@code population} must hold the queried traces in the time of the
+     * incident, and count their errors.
+     */
+    IncidentDescriber(RatedIncident rated, FilteredTraces population, Set<Detail> details) {
+        this.rated = rated;
+        this.detected = rated.detected();
+        this.fault = detected.fault();
+        this.population = population;
+        this.details = details;
+        wording = IncidentText.of(detected);
+        errors = new ErrorDescriber(detected, population, wording);
+    }
+
+    /** Returns the described incident; empty if it affected none of the queried traces. */
+    Optional<Incident> incident(IncidentReport.Comparison compared) throws InterruptedException {
+        boolean withAttributes = details.contains(Detail.ATTRIBUTES);
+        UnaryOperator<String> messages =
+                details.contains(Detail.MASKED_MESSAGE)
+                        ? MessageNormalizer::ofMessage
+                        : UnaryOperator.identity();
+        Optional<Findings> findings =
+                switch (detected.cause()) {
+                    case ErrorAnomaly cause -> errors.describe(cause, withAttributes, messages);
+                    case DelayAnomaly cause ->
+                            new DelayDescriber(detected, population, wording)
+                                    .describe(cause, withAttributes);
+                    case SilenceAnomaly cause ->
+                            Optional.of(SilenceDescriber.describe(detected, cause, wording));
+                };
+        return findings.isEmpty()
+                ? Optional.empty()
+                : Optional.of(incident(findings.get(), compared));
+    }
+
+    private Incident incident(Findings found, IncidentReport.Comparison compared)
+            throws InterruptedException {
+        IncidentText.Figure figure = wording.figure(found.measured());
+        String environment = detected.series().environment().orElse("");
+        String title = IncidentText.inEnvironment(environment, found.title());
+        Findings.Spans spans = found.spans();
+        Findings.Requests requests = found.requests();
+        return new Incident(
+                detected.id().text(),
+                found.kind(),
+                rated.severity(),
+                detected.environment(),
+                wording.serviceOf(found.cause(), fault.suspect(found.cause().kind())),
+                spans.operation(),
+                new IncidentReport.Description(
+                        title,
+                        found.harm(),
+                        figure.text(),
+                        title + ": " + found.harm() + "; " + figure.text()),
+                time(requests),
+                new IncidentReport.Impact(
+                        ReportNumbers.rounded(figure.before()),
+                        ReportNumbers.rounded(figure.inside()),
+                        requests.count(),
+                        requests.isEstimate(),
+                        requests.routes().stream().limit(MAX_ROUTES).toList()),
+                found.error(),
+                spans.shared(),
+                detected.isSilence() ? null : release(found.cause()),
+                consequences(found.cause(), found.measured()),
+                spans.query(),
+                detected.inEnvironment(spans.affectedQuery()),
+                spans.example(),
+                compared,
+                details.contains(Detail.CHART) ? IncidentChart.of(rated, found.measured()) : null);
+    }
+
+    /** Makes the times more precise than a step, from the first and last affected request. */
+    private IncidentReport.Time time(Findings.Requests requests) {
+        TimeGrid grid = detected.series().grid();
+        long start =
+                Math.clamp(
+                        requests.firstUnixMs(),
+                        1000 * detected.start(),
+                        1000 * grid.second(grid.stepOf(detected.start()) + 1));
+        long end =
+                detected.isOngoing()
+                        ? 1000 * detected.end()
+                        : Math.clamp(
+                                requests.lastUnixMs() + 1,
+                                1000 * grid.second(grid.stepOf(detected.end() - 1)),
+                                1000 * detected.end());
+        return new IncidentReport.Time(
+                start,
+                Math.max(start, end),
+                detected.isOngoing(),
+                rated.hasLastedADay(),
+                rated.occurrences(),
+                rated.occurrences() == 1 ? start : 1000 * rated.first().start());
+    }
+
+    /**
+     * Returns the new release behind the incident, or null. A release of the service that saw the
+     * anomaly is ignored if another service is blamed for it.
+     */
+    private IncidentReport.Release release(Anomaly cause) {
+        CallGraph.Node suspect = fault.suspect(cause.kind());
+        boolean isOwn = !suspect.isService() || suspect.name().equals(cause.subject().service());
+        return isOwn ? Releases.behind(cause, detected.series()).orElse(null) : null;
+    }
+
+    /**
+     * Describes the consequences of the fault: a route that is even slower than the incident's own
+     * number says, and the worst anomaly of each other service or dependency, unless it only
+     * repeats the cause, or is an error that whole traces do not confirm.
+     */
+    private List<String> consequences(Anomaly cause, Anomaly measured) throws InterruptedException {
+        List<String> lines = new ArrayList<>();
+        if (measured instanceof DelayAnomaly delay) {
+            fault.slowerThan(delay).map(wording::slowerRoute).ifPresent(lines::add);
+        }
+        List<Anomaly> others =
+                Arrays.stream(Anomaly.Kind.values())
+                        .flatMap(one -> fault.worstOfEachSubject(one).stream())
+                        .filter(
+                                anomaly ->
+                                        detected.kind() != Anomaly.Kind.BLACKOUT
+                                                && (anomaly.isHarmful()
+                                                        || anomaly.kind() == Anomaly.Kind.SILENCE))
+                        .filter(
+                                anomaly ->
+                                        anomaly.kind() != cause.kind()
+                                                || !anomaly.subject()
+                                                        .service()
+                                                        .equals(cause.subject().service()))
+                        .toList();
+        Set<CallGraph.Node> told = new HashSet<>(List.of(fault.graph().suspectOf(cause.subject())));
+        for (Anomaly anomaly : others) {
+            CallGraph.Node suspect = fault.graph().suspectOf(anomaly.subject());
+            if (lines.size() < MAX_CONSEQUENCES
+                    && !told.contains(suspect)
+                    && (!(anomaly instanceof ErrorAnomaly) || errors.isConfirmed(anomaly))) {
+                told.add(suspect);
+                lines.add(wording.consequence(fault.inOneRoute(anomaly, Anomaly.class)));
+            }
+        }
+        return List.copyOf(lines);
+    }
+}

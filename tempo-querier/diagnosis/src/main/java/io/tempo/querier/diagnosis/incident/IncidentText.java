@@ -1,0 +1,324 @@
+package io.tempo.querier.diagnosis.incident;
+
+import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.names.ServiceNamer;
+import io.tempo.querier.diagnosis.ReportNumbers;
+import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.incident.series.CallGraph;
+import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.facts.Count;
+
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Writes the sentences that describe an incident to users.
+ *
+ * @param services maps the full name of a service to the name that is shown
+ */
+record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid grid) {
+
+    private static final int MAX_MESSAGE = 80;
+    private static final int MAX_NAME = 60;
+    private static final int NAMED_ROUTES = 2;
+
+    private static final Pattern REFUSED =
+            Pattern.compile("(?i)ECONNREFUSED|connection( to \\S+)? refused|actively refused");
+    private static final Pattern NOT_FOUND =
+            Pattern.compile("(?i)ENOTFOUND|UnknownHost|no such host|name or service not known");
+    private static final Pattern TIMEOUT =
+            Pattern.compile("(?i)time(d | |d|-)?out|deadline.exceeded");
+
+    /**
+     * Matches the name of a database, such as {@code postgresql db-1:5433/orders}, and captures the
+     * system and the database.
+     */
+    private static final Pattern DATABASE = Pattern.compile("(\\S+) [^ /]+/(\\D.*)");
+
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("HH:mm:ss 'UTC'").withZone(ZoneOffset.UTC);
+
+    /**
+     * The most telling number, such as the error rate, before and during an anomaly, and a text
+     * that states both.
+     */
+    record Figure(double before, double inside, String text) {}
+
+    static IncidentText of(DetectedIncident detected) {
+        return new IncidentText(
+                detected.fault().graph(),
+                ServiceNamer.shortener(detected.series().ofAllEnvironments().services()),
+                detected.series().grid());
+    }
+
+    /** Puts an environment before a title, unless it is "". */
+    static String inEnvironment(String environment, String title) {
+        return environment.isEmpty() ? title : "[" + cut(environment, MAX_NAME) + "] " + title;
+    }
+
+    String shown(String service) {
+        return services.apply(service);
+    }
+
+    String nameOf(CallGraph.Node node) {
+        if (node.isService()) {
+            return node.name().isEmpty() ? "(unnamed service)" : shown(node.name());
+        }
+        Matcher database = DATABASE.matcher(node.name());
+        return database.matches() ? database.group(1) + " " + database.group(2) : node.name();
+    }
+
+    private String ownerOf(Anomaly anomaly) {
+        return nameOf(CallGraph.service(anomaly.subject().service()));
+    }
+
+    /**
+     * Returns the service to show for an incident: the one that is blamed or, if a dependency such
+     * as a database is blamed, the service that calls it.
+     */
+    String serviceOf(Anomaly cause, CallGraph.Node suspect) {
+        String service = suspect.isService() ? suspect.name() : cause.subject().service();
+        return service.isEmpty() ? "" : shown(service);
+    }
+
+    static boolean isTimeout(ErrorReport.Group group) {
+        return !group.waitingFor().isEmpty() || TIMEOUT.matcher(textOf(group)).find();
+    }
+
+    private static String textOf(ErrorReport.Group group) {
+        return group.exceptionType() + " " + group.code() + " " + group.message();
+    }
+
+    /**
+     * Returns the title for an incident of errors, such as "postgresql shop refuses connections" or
+     * "orders throws NumberFormatException".
+     */
+    String errors(Anomaly cause, ErrorReport.Group group, String message) {
+        CallGraph.Node suspect = graph.suspectOf(cause.subject());
+        String name = nameOf(suspect);
+        String with = message.isBlank() ? "" : " with “" + cut(message, MAX_MESSAGE) + "”";
+        if (!suspect.equals(CallGraph.service(cause.subject().service()))) {
+            if (REFUSED.matcher(textOf(group)).find()) {
+                return name + " refuses connections";
+            }
+            if (NOT_FOUND.matcher(textOf(group)).find()) {
+                return name + " cannot be found";
+            }
+            return isTimeout(group)
+                    ? name + " does not answer in time"
+                    : "Calls to " + name + " fail" + with;
+        }
+        String type = group.exceptionType().substring(group.exceptionType().lastIndexOf('.') + 1);
+        if (group.refused() > group.failed()) {
+            return name + " refuses requests" + with;
+        }
+        return type.matches("\\w+(Exception|Error)")
+                ? name + " throws " + cut(type, MAX_NAME)
+                : name + " fails" + with;
+    }
+
+    /** Returns the title for a delay, such as "postgresql shop is slow for catalog". */
+    String delay(DelayAnomaly delay, CallGraph.Node suspect) {
+        SeriesKey subject = delay.subject();
+        String owner = ownerOf(delay);
+        CallGraph.Node called = graph.suspectOf(subject);
+        boolean isNamed = !called.equals(CallGraph.service(subject.service()));
+        if (delay.hasMoreCalls()) {
+            return owner
+                    + (isNamed ? " calls " + nameOf(called) + " more often" : " makes more calls");
+        }
+        return switch (subject.kind()) {
+            case OWN_CODE -> owner + " is slow in its own code";
+            case QUEUE -> "Messages wait longer for " + owner;
+            case NETWORK ->
+                    suspect.equals(called)
+                            ? "Calls to " + nameOf(called) + " are slow outside its spans"
+                            : "Calls from " + owner + " are slow outside their callees' spans";
+            default ->
+                    isNamed
+                            ? nameOf(called) + " is slow for " + owner
+                            : "Calls from " + owner + " are slow";
+        };
+    }
+
+    /**
+     * Returns the title for a dependency with several delayed callers, such as "postgresql shop is
+     * slow for 3 services".
+     */
+    String slowFor(CallGraph.Node dependency, long services) {
+        return nameOf(dependency) + " is slow for " + ReportNumbers.count(services, "service");
+    }
+
+    /**
+     * Returns the title for a service or a consumer that stopped sending spans. A late collector
+     * looks the same as a service that is down, so the title says only what was sent and does not
+     * claim an outage.
+     */
+    String silence(SilenceAnomaly silence, String consumer, boolean isOngoing, boolean isTotal) {
+        if (silence.subject().kind() != SeriesKey.Kind.REQUESTS) {
+            return ownerOf(silence)
+                    + (isOngoing ? " has taken " : " took ")
+                    + (isTotal ? "no" : "hardly any")
+                    + " messages"
+                    + (consumer.isEmpty() ? "" : " in " + cut(consumer, MAX_NAME));
+        }
+        String subject = silence.isBlackout() ? "Every service" : ownerOf(silence);
+        return subject
+                + (isOngoing ? " has sent " : " sent ")
+                + (isTotal ? "nothing" : "hardly anything")
+                + (isOngoing
+                        ? " since "
+                                + TIME.format(Instant.ofEpochSecond(grid.second(silence.from())))
+                        : "");
+    }
+
+    /**
+     * Describes how much traffic is missing, such as "about 120 requests are missing". If traffic
+     * has not resumed, it is counted up to the end of the time range.
+     */
+    String missing(List<SilenceAnomaly> silences, long endSecond) {
+        SilenceAnomaly silence = silences.getFirst();
+        int end = grid.stepOf(endSecond + grid.stepSeconds() - 1);
+        String producer = silence.subject().otherService();
+        if (silences.stream()
+                .map(Anomaly::subject)
+                .allMatch(
+                        one ->
+                                one.kind() == SeriesKey.Kind.QUEUE
+                                        && one.otherService().equals(producer))) {
+            // Consumers of the same operation share its messages, which were sent only once.
+            Map<String, Long> sent = new HashMap<>();
+            for (SilenceAnomaly one : silences) {
+                double messages = one.exposureUntil().applyAsDouble(Math.min(one.to(), end));
+                sent.merge(one.subject().operation(), Math.round(messages), Math::max);
+            }
+            long total = sent.values().stream().mapToLong(Long::longValue).sum();
+            return shown(producer) + " sent " + ReportNumbers.count(total, "message");
+        }
+        double missing = silences.stream().mapToDouble(one -> one.missingBefore(end)).sum();
+        return "about %s are missing"
+                .formatted(
+                        ReportNumbers.count(
+                                new Count(missing, missing).rounded(),
+                                silence.subject().kind() != SeriesKey.Kind.REQUESTS
+                                        ? "message"
+                                        : silence.isBlackout() ? "call" : "request"));
+    }
+
+    /**
+     * Describes the harm of an incident, such as "242 requests failed in GET /products and POST
+     * /checkout".
+     */
+    String harm(String outcome, long requests, boolean isEstimate, List<ErrorReport.Root> routes) {
+        List<String> names =
+                new ArrayList<>(
+                        routes.stream()
+                                .map(route -> cut(route.operation(), MAX_NAME))
+                                .distinct()
+                                .toList());
+        if (names.size() > NAMED_ROUTES) {
+            names.subList(NAMED_ROUTES, names.size()).clear();
+            names.add("others");
+        }
+        String last = names.isEmpty() ? "" : names.removeLast();
+        String where =
+                last.isEmpty()
+                        ? ""
+                        : " in "
+                                + (names.isEmpty() ? "" : String.join(", ", names) + " and ")
+                                + last;
+        return (isEstimate ? "about " : "")
+                + ReportNumbers.count(requests, "request")
+                + " "
+                + outcome
+                + where;
+    }
+
+    Figure figure(Anomaly anomaly) {
+        return switch (anomaly) {
+            case ErrorAnomaly errors -> errorRate(errors);
+            case DelayAnomaly delay -> delay.hasMoreCalls() ? calls(delay) : duration(delay);
+            case SilenceAnomaly silence -> requestRate(silence);
+        };
+    }
+
+    private Figure errorRate(ErrorAnomaly errors) {
+        String route = errors.subject().route();
+        double before = errors.hasBaseline() ? errors.before().value() : 0;
+        return new Figure(
+                before,
+                errors.inside().value(),
+                (errors.hasBaseline() ? ReportNumbers.percent(before) + " → " : "")
+                        + ReportNumbers.percent(errors.inside().value())
+                        + " of "
+                        + (route.isEmpty() ? "the requests to " : cut(route, MAX_NAME) + " in ")
+                        + ownerOf(errors));
+    }
+
+    private static Figure calls(DelayAnomaly delay) {
+        double before = delay.usual().meanCalls();
+        double inside = delay.slow().meanCalls();
+        return new Figure(
+                before, inside, ReportNumbers.change(before, inside) + " calls a request");
+    }
+
+    private static Figure duration(DelayAnomaly delay) {
+        double before = delay.usual().meanMillis();
+        double inside = delay.slow().meanMillis();
+        return new Figure(
+                before,
+                inside,
+                ReportNumbers.duration(before) + " → " + ReportNumbers.duration(inside));
+    }
+
+    private static Figure requestRate(SilenceAnomaly silence) {
+        double before = 60 * silence.usualPerSecond();
+        double inside = 60 * silence.arrived().requests() / (double) silence.period().seconds();
+        return new Figure(before, inside, ReportNumbers.change(before, inside) + " a minute");
+    }
+
+    /** Describes in one line an anomaly that is a consequence of an incident's cause. */
+    String consequence(Anomaly anomaly) {
+        String what =
+                switch (anomaly) {
+                    case DelayAnomaly delay -> delay(delay, graph.suspectOf(delay.subject()));
+                    case ErrorAnomaly errors ->
+                            ownerOf(errors) + (errors.fails() ? " fails" : " has errors");
+                    case SilenceAnomaly silence -> ownerOf(silence) + " gets less work";
+                };
+        return what + ": " + figure(anomaly).text();
+    }
+
+    /**
+     * Returns the title for a delay whose requests lack a call, such as "web probably waits for
+     * cart".
+     */
+    String waitsFor(DelayAnomaly delay, List<MissingCalls.Callee> callees) {
+        return ownerOf(delay)
+                + " probably waits for "
+                + callees.stream()
+                        .map(one -> (nameOf(one.node()) + " " + cut(one.route(), MAX_NAME)).strip())
+                        .collect(Collectors.joining(" or "));
+    }
+
+    /** Describes a route in which a delay is much longer than in the incident as a whole. */
+    String slowerRoute(Anomaly delay) {
+        return cut(delay.subject().route(), MAX_NAME) + " is slower still: " + figure(delay).text();
+    }
+
+    private static String cut(String text, int most) {
+        String line = text.strip().lines().findFirst().orElse("");
+        return line.codePointCount(0, line.length()) <= most
+                ? line
+                : line.substring(0, line.offsetByCodePoints(0, most - 1)) + "…";
+    }
+}

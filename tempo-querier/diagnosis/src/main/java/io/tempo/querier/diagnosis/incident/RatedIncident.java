@@ -1,0 +1,124 @@
+package io.tempo.querier.diagnosis.incident;
+
+import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * An incident with its severity. A fault that recurs is listed each time, but its occurrences are
+ * rated together, and make one alert.
+ *
+ * @param first the first of the occurrences with this severity; for most incidents, the incident
+ *     itself
+ * @param occurrences how often the fault has occurred from {@code first} up to this incident
+ */
+record RatedIncident(
+        DetectedIncident detected,
+        SeverityRules.Rating rating,
+        DetectedIncident first,
+        int occurrences) {
+
+    /** Provides the series of the day before some incidents. */
+    @FunctionalInterface
+    interface Histories {
+        SeverityRules.History before(List<DetectedIncident> incidents);
+    }
+
+    /** Rates the incidents that are wanted. The others may be their earlier occurrences. */
+    static List<RatedIncident> of(
+            List<DetectedIncident> all, Predicate<DetectedIncident> wanted, Histories histories)
+            throws InterruptedException {
+        List<List<DetectedIncident>> episodes = episodesOf(all);
+        episodes.removeIf(episode -> episode.stream().noneMatch(wanted));
+        SeverityRules.History history =
+                histories.before(episodes.stream().flatMap(List::stream).toList());
+        List<RatedIncident> found = new ArrayList<>();
+        for (List<DetectedIncident> episode : episodes) {
+            List<RatedIncident> rated = new ArrayList<>();
+            for (DetectedIncident one : episode) {
+                SeverityRules.History own = () -> history.series().like(one.series());
+                RatedIncident next = rate(one, rated, own);
+                if (rated.stream().noneMatch(earlier -> earlier.includes(next))
+                        && !next.isIdleTime(own)) {
+                    rated.add(next);
+                }
+            }
+            rated.stream().filter(one -> wanted.test(one.detected)).forEach(found::add);
+        }
+        return found;
+    }
+
+    /** Groups the occurrences of each fault that follow each other closely, in order of time. */
+    private static List<List<DetectedIncident>> episodesOf(List<DetectedIncident> all) {
+        List<List<DetectedIncident>> episodes = new ArrayList<>();
+        for (DetectedIncident next :
+                all.stream().sorted(Comparator.comparingLong(DetectedIncident::start)).toList()) {
+            episodes.stream()
+                    .filter(episode -> episode.stream().anyMatch(next::repeats))
+                    .findFirst()
+                    .ifPresentOrElse(
+                            episode -> episode.add(next),
+                            () -> episodes.add(new ArrayList<>(List.of(next))));
+        }
+        return episodes;
+    }
+
+    private static RatedIncident rate(
+            DetectedIncident one, List<RatedIncident> earlier, SeverityRules.History history)
+            throws InterruptedException {
+        List<DetectedIncident> recent =
+                earlier.stream()
+                        .map(RatedIncident::detected)
+                        .filter(other -> other.end() <= one.start() && one.repeats(other))
+                        .toList();
+        SeverityRules.Rating own = SeverityRules.rate(one, recent, history);
+        return earlier.stream()
+                .filter(other -> one.repeats(other.detected) && !other.hasLastedADay())
+                .filter(other -> other.severity().isAtLeast(own.severity()))
+                .max(
+                        Comparator.comparing(RatedIncident::severity)
+                                .thenComparingInt(RatedIncident::occurrences))
+                .map(
+                        last ->
+                                new RatedIncident(
+                                        one,
+                                        last.rating,
+                                        last.first,
+                                        last.occurrences
+                                                + (one.start() < last.detected.end() ? 0 : 1)))
+                .orElse(new RatedIncident(one, own, one, 1));
+    }
+
+    Severity severity() {
+        return rating.severity();
+    }
+
+    /** Returns whether the fault, with its earlier occurrences, has become the baseline. */
+    boolean hasLastedADay() {
+        return detected.end() - first.start() >= TimeGrid.DAY_SECONDS;
+    }
+
+    /**
+     * Returns whether a later incident only repeats this one within its time. It is listed by
+     * itself if it is a much later worsening that makes the fault severe.
+     */
+    private boolean includes(RatedIncident later) {
+        return detected.contains(later.detected)
+                && severity().isAtLeast(later.severity())
+                && (rating.second() <= later.detected.start()
+                        || Fault.isOneLevel(
+                                detected.fault().worst(), later.detected.fault().worst()));
+    }
+
+    /** Returns whether this is a harmless silence that lasts for hours, or recurs each day. */
+    private boolean isIdleTime(SeverityRules.History history) throws InterruptedException {
+        return severity() == Severity.MINOR
+                && detected.fault().worst() instanceof SilenceAnomaly silence
+                && !silence.hasProducers()
+                && (silence.period().seconds() > SeverityRules.IDLE_SECONDS
+                        || SilenceDetector.stoppedADayBefore(silence, history.series()));
+    }
+}

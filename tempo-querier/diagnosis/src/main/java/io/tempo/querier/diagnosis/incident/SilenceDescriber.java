@@ -1,0 +1,62 @@
+package io.tempo.querier.diagnosis.incident;
+
+import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.names.OperationNamer;
+import io.tempo.core.names.ServiceNamer;
+import io.tempo.querier.diagnosis.incident.series.RequestSums;
+import io.tempo.querier.diagnosis.incident.series.SeriesSet;
+import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+
+/** Describes a stop in traffic. It has no traces to read, so the time series say everything. */
+final class SilenceDescriber {
+
+    private SilenceDescriber() {}
+
+    static Findings describe(
+            DetectedIncident detected, SilenceAnomaly cause, IncidentText wording) {
+        SeriesSet series = detected.series();
+        Fault fault = detected.fault();
+        // Ignore the first and the last time step, in which traffic had stopped for only part of
+        // the time.
+        boolean isTotal =
+                series.sum(cause.buckets().keySet()).stored(cause.from() + 1, cause.to() - 1) == 0;
+        String service = cause.subject().service();
+        SeriesKey busiest =
+                Collections.max(
+                        cause.buckets().keySet(),
+                        Comparator.comparingDouble(
+                                key ->
+                                        series.sum(List.of(key))
+                                                .stored(
+                                                        cause.from() - TimeGrid.USUAL,
+                                                        cause.from())));
+        String operation = service.isEmpty() ? "" : busiest.route();
+        String query =
+                service.isEmpty()
+                        ? "{ }"
+                        : "{ "
+                                + (cause.subject().route().isEmpty()
+                                        ? ServiceNamer.condition(service)
+                                        : OperationNamer.condition(service, operation))
+                                + " }";
+        RequestSums arrived = cause.arrived();
+        return new Findings(
+                IncidentKind.FEWER_CALLS,
+                cause,
+                fault.inOneRoute(cause, SilenceAnomaly.class),
+                wording.silence(cause, fault.silentConsumer(), detected.isOngoing(), isTotal),
+                wording.missing(fault.silences(cause), detected.end()),
+                null,
+                new Findings.Spans(operation, query, query, null, List.of()),
+                new Findings.Requests(
+                        Math.round(arrived.requests()),
+                        arrived.requests() != arrived.stored(),
+                        List.of(),
+                        1000 * detected.start(),
+                        1000 * detected.end() - 1));
+    }
+}

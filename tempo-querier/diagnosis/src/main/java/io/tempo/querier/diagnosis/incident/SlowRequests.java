@@ -1,0 +1,261 @@
+package io.tempo.querier.diagnosis.incident;
+
+import com.google.common.collect.Iterables;
+import com.google.common.math.LongMath;
+
+import io.tempo.core.index.facts.HashIndex;
+import io.tempo.core.index.facts.PackedColumns;
+import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.index.facts.SpanDimensions;
+import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.search.TraceOrder;
+import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.ReportNumbers;
+import io.tempo.querier.diagnosis.changes.ChangeReport;
+import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.traces.CountedRange;
+import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.facts.FactResult;
+import io.tempo.querier.facts.FindSpanIds;
+import io.tempo.querier.facts.ListSlowRequests;
+import io.tempo.querier.facts.OrphanSpans;
+import io.tempo.querier.facts.scan.FactSource;
+import io.tempo.querier.facts.scan.KeyBloomFilter;
+import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.facts.scan.SelectedTraces;
+import io.tempo.querier.job.SourceSlice;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+
+/**
+ * Finds the traces that an incident of slow requests has affected, such as those that spent too
+ * long on one route's database calls. It counts them by root operation, and picks an example. Not
+ * thread-safe.
+ */
+public final class SlowRequests {
+
+    /** If the time range has over twice as many traces, only a sample is read. */
+    private static final double READ_TRACES = 100_000;
+
+    /** The size of that sample without a filter, where every trace that is read also counts. */
+    private static final double SAMPLED_TRACES = 20_000;
+
+    /** The sample is enlarged until it can be expected to contain this many slow requests. */
+    private static final double LEAST_SLOW_REQUESTS = 300;
+
+    private final DiagnosisSession session;
+    private final HashIndex traces = new HashIndex(0);
+    private final Map<Operation, Double> roots = new HashMap<>();
+    private final Map<Operation, Spans> operations = new HashMap<>();
+    private final LongSummaryStatistics seconds = new LongSummaryStatistics();
+    private ReadWindow extent;
+    private boolean isExact = true;
+    private double weightedTraces;
+
+    /**
+     * The operation that accounts for most of the slow time, with a typical span of it.
+     *
+     * @param service the full name of the service
+     * @param example null if the span's block could not be read
+     * @param millis the duration of the example span
+     */
+    public record Slowest(
+            String service, String operation, ChangeReport.Example example, double millis) {}
+
+    private record Span(long trace, int id, long nanos, SourceSlice source) {}
+
+    /** The total slow time of one operation, and a small sample of its slow spans. */
+    private static final class Spans {
+
+        private static final int KEPT = 15;
+
+        long micros;
+
+        /**
+         * The {@link #KEPT} spans whose trace ids have the lowest hashes. This sample does not
+         * depend on how the traces are stored.
+         */
+        final TreeMap<Long, Span> some = new TreeMap<>();
+
+        void add(Span span, long more) {
+            micros = LongMath.saturatedAdd(micros, more);
+            some.put(TraceOrder.mix(span.trace), span);
+            if (some.size() > KEPT) {
+                some.pollLastEntry();
+            }
+        }
+
+        Span typical() {
+            return some.values().stream()
+                    .sorted(Comparator.comparingLong(Span::nanos))
+                    .toList()
+                    .get(some.size() / 2);
+        }
+    }
+
+    private SlowRequests(DiagnosisSession session) {
+        this.session = session;
+    }
+
+    /**
+     * Finds the slow requests among a population's traces.
+     *
+     * @param slowBuckets for each time series to test, the lowest duration bucket that counts as
+     *     slow
+     * @param expected roughly how many stored requests are slow, which decides how many traces are
+     *     read
+     */
+    public static SlowRequests of(
+            FilteredTraces population, Map<SeriesKey, Integer> slowBuckets, double expected)
+            throws InterruptedException {
+        SlowRequests slow = new SlowRequests(population.session());
+        DiagnosisFilter time = population.selection();
+        SelectedTraces all =
+                time.isEverything()
+                        ? SelectedTraces.ofAll(
+                                new ReadWindow(time.startSeconds(), time.endSeconds(), 0, 1, false),
+                                KeyBloomFilter.NONE)
+                        : population.choice();
+        double stored = slow.session.tracesIn(time);
+        double read =
+                time.isEverything() && stored > 2 * READ_TRACES ? SAMPLED_TRACES : READ_TRACES;
+        slow.extent =
+                all.extent().sampledAt(Math.max(read / stored, LEAST_SLOW_REQUESTS / expected));
+        SelectedTraces choice = all.in(slow.extent);
+        CountedRange range = population.range();
+        slow.isExact = choice.weightOfSplit() == 1 && !range.isSampled();
+        range.ask(
+                new ListSlowRequests(choice, slowBuckets),
+                false,
+                (source, answer) -> slow.add(source, answer, range.weightOf(source.key())));
+        return slow;
+    }
+
+    private void add(SourceSlice source, FactResult answer, double blockWeight) {
+        TraceFacts rows = answer.fragments();
+        PackedColumns list = answer.list();
+        long salt = FactSource.saltOf(source.tenant());
+        for (int row = 0; row < list.rows(); row++) {
+            SpanDimensions top = rows.spanType(rows.top(row));
+            SpanDimensions span = rows.spanType(list.getInt(ListSlowRequests.SPAN_TYPE, row));
+            double weight = blockWeight * top.adjustedCount() / extent.share();
+            long key = rows.hash(row) + salt;
+            isExact &= weight == 1;
+            int known = traces.size();
+            weightedTraces += traces.add(key) == known ? weight : 0;
+
+            if (top.isRoot()) {
+                SpanDimensions name = Objects.requireNonNullElse(rows.name(row), top);
+                roots.merge(new Operation(name.service(), name.operation()), weight, Double::sum);
+            }
+            seconds.accept(list.get(ListSlowRequests.SECOND, row));
+            operations
+                    .computeIfAbsent(
+                            new Operation(span.service(), span.operation()), _ -> new Spans())
+                    .add(
+                            new Span(
+                                    key,
+                                    list.getInt(ListSlowRequests.SPAN_ID, row),
+                                    list.get(ListSlowRequests.SPAN_NANOS, row),
+                                    source),
+                            list.get(ListSlowRequests.MICROS, row));
+        }
+        session.hold(traces.memoryBytes());
+    }
+
+    /**
+     * Returns whether all traces were read, and none of the slow ones was sampled before it was
+     * stored.
+     */
+    public boolean isExact() {
+        return isExact;
+    }
+
+    /** Returns the number of slow traces, scaled up for sampling. */
+    public double traces() {
+        return weightedTraces;
+    }
+
+    /**
+     * Returns statistics, such as the first and the last, of the Unix seconds at which the slow
+     * requests are counted.
+     */
+    public LongSummaryStatistics seconds() {
+        return seconds;
+    }
+
+    /**
+     * Returns the root operations of the slow traces, in any order. Services have their full names.
+     */
+    public List<ErrorReport.Root> roots() {
+        return roots.entrySet().stream()
+                .map(
+                        root ->
+                                new ErrorReport.Root(
+                                        root.getKey().service(),
+                                        root.getKey().name(),
+                                        Math.round(root.getValue())))
+                .toList();
+    }
+
+    /**
+     * Returns the operation with the most slow time, and reads the ids of its example span from
+     * storage; empty if no request was slow.
+     */
+    public Optional<Slowest> slowest() throws InterruptedException {
+        var most =
+                operations.entrySet().stream()
+                        .max(
+                                Comparator.comparingLong(
+                                                (Map.Entry<Operation, Spans> one) ->
+                                                        one.getValue().micros)
+                                        .thenComparing(one -> one.getKey().text()));
+        if (most.isEmpty()) {
+            return Optional.empty();
+        }
+        Span span = most.get().getValue().typical();
+        List<ChangeReport.Example> found = new ArrayList<>();
+        session.queries()
+                .ask(
+                        new FindSpanIds(
+                                extent,
+                                HashIndex.of(LongStream.of(span.trace)),
+                                HashIndex.of(
+                                        LongStream.of(OrphanSpans.keyOf(span.trace, span.id)))),
+                        List.of(span.source),
+                        (_, answer) -> {
+                            PackedColumns ids = answer.list();
+                            if (ids.rows() > 0) {
+                                TraceId trace =
+                                        new TraceId(
+                                                ids.get(FindSpanIds.TRACE_ID_HIGH, 0),
+                                                ids.get(FindSpanIds.TRACE_ID_LOW, 0));
+                                found.add(
+                                        new ChangeReport.Example(
+                                                trace.toHex(),
+                                                HexFormat.of()
+                                                        .toHexDigits(ids.get(FindSpanIds.ID, 0))));
+                            }
+                        });
+        Operation operation = most.get().getKey();
+        return Optional.of(
+                new Slowest(
+                        operation.service(),
+                        operation.name(),
+                        Iterables.getFirst(found, null),
+                        ReportNumbers.millis(span.nanos)));
+    }
+}

@@ -1,0 +1,60 @@
+package io.tempo.querier.diagnosis.incident;
+
+import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.querier.diagnosis.incident.series.RequestSums;
+import io.tempo.querier.diagnosis.incident.series.SeriesSet;
+import io.tempo.querier.diagnosis.incident.series.TimeSeries;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Chooses the series in which a long range is searched for slowdowns. That search takes about 20 µs
+ * for each step with requests, which is a minute for thousands of series over two weeks. Series are
+ * ranked by the waiting time that their worst step adds, since slowdowns are ranked by that too.
+ */
+final class SlowestSeries {
+    /** The most steps with requests in all chosen series together. */
+    private static final int MAX_STEPS = 150_000;
+
+    private record Ranked(SeriesKey key, double addedMillis, int steps) {}
+
+    private SlowestSeries() {}
+
+    /** Returns the series of durations that are not to be searched; none if all can be. */
+    static Set<SeriesKey> beyondLimit(SeriesSet series) {
+        List<Ranked> ranked = new ArrayList<>();
+        for (SeriesKey key : series.keys()) {
+            if (key.kind().hasBuckets()) {
+                ranked.add(rank(key, series.sum(List.of(key)), series.grid().steps()));
+            }
+        }
+        ranked.sort(Comparator.comparingDouble(Ranked::addedMillis).reversed());
+        Set<SeriesKey> skipped = new HashSet<>();
+        long steps = 0;
+        for (Ranked one : ranked) {
+            steps += one.steps;
+            if (steps > MAX_STEPS) {
+                skipped.add(one.key);
+            }
+        }
+        return skipped;
+    }
+
+    private static Ranked rank(SeriesKey key, TimeSeries times, int steps) {
+        double meanMillis = times.between(0, steps).meanMillis();
+        double added = 0;
+        int withRequests = 0;
+        for (int step = 0; step < steps; step++) {
+            RequestSums own = times.between(step, step + 1);
+            if (own.stored() > 0) {
+                withRequests++;
+                added = Math.max(added, own.millis() - own.requests() * meanMillis);
+            }
+        }
+        return new Ranked(key, added, withRequests);
+    }
+}

@@ -1,0 +1,55 @@
+package io.tempo.querier.diagnosis.incident.series;
+
+import com.google.common.collect.Maps;
+
+import io.tempo.core.config.Limits;
+import io.tempo.core.index.facts.SeriesKey;
+
+import java.util.List;
+import java.util.Map;
+
+/** A {@link Signal} for finding bursts of errors: a request counts as "bad" if it has the error. */
+record ErrorSignal(List<SeriesKey> keys, TimeSeries errors, TimeSeries requests)
+        implements Signal, Signal.Limits {
+
+    @Override
+    public boolean mayBeBad(int step) {
+        return errors.stored(step, step + 1) > 0;
+    }
+
+    @Override
+    public double stored(int from, int to) {
+        return all(from, to).stored();
+    }
+
+    @Override
+    public Limits limitsAt(int step) {
+        return this;
+    }
+
+    @Override
+    public boolean distortsBaseline(double share) {
+        return true;
+    }
+
+    /**
+     * Returns the requests in the given time steps, or the errors if these are more. An error may
+     * be counted in a later step than its request, and the request's span may be missing.
+     */
+    @Override
+    public RequestSums all(int from, int to) {
+        RequestSums all = requests.between(from, to);
+        RequestSums bad = bad(from, to);
+        return all.requests() < bad.requests() ? bad : all;
+    }
+
+    @Override
+    public RequestSums bad(int from, int to) {
+        return errors.between(from, to);
+    }
+
+    @Override
+    public Map<SeriesKey, Integer> buckets() {
+        return Maps.toMap(keys, _ -> 0);
+    }
+}

@@ -1,0 +1,45 @@
+package io.tempo.querier.diagnosis.incident.series;
+
+/**
+ * Totals over some of the requests in a time series, such as the series of one route's calls to a
+ * database.
+ *
+ * @param requests the estimated number of real requests, which includes those that sampling dropped
+ * @param stored the number of these requests that are stored
+ * @param calls how often the requests called the database or other dependency, scaled up like
+ *     {@code requests}
+ * @param millis the time that they spent there, or their whole duration if the series is about
+ *     whole requests; scaled up like {@code requests}
+ */
+record RequestSums(double requests, double stored, double calls, double millis) {
+
+    static final RequestSums NONE = new RequestSums(0, 0, 0, 0);
+
+    RequestSums plus(RequestSums other) {
+        return new RequestSums(
+                requests + other.requests,
+                stored + other.stored,
+                calls + other.calls,
+                millis + other.millis);
+    }
+
+    RequestSums minus(RequestSums other) {
+        // Differences of weighted sums have rounding errors, so return an exact zero if no request
+        // is left.
+        return stored == other.stored
+                ? NONE
+                : new RequestSums(
+                        requests - other.requests,
+                        stored - other.stored,
+                        calls - other.calls,
+                        millis - other.millis);
+    }
+
+    double meanMillis() {
+        return requests == 0 ? 0 : millis / requests;
+    }
+
+    double meanCalls() {
+        return requests == 0 ? 0 : calls / requests;
+    }
+}

@@ -1,0 +1,294 @@
+package io.tempo.querier.diagnosis.incident.series;
+
+import com.google.common.collect.Maps;
+import com.google.common.collect.Multimaps;
+
+import io.tempo.core.index.facts.Deployment;
+import io.tempo.core.index.facts.RouteSeries;
+import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.index.facts.SeriesList;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * All time series of routes within a {@link TimeGrid}, with methods to look them up and add them
+ * up. Not thread-safe.
+ */
+final class SeriesSet {
+
+    private final TimeGrid grid;
+
+    /**
+     * The time series as blocks have stored them. Series that differ only in the service's version
+     * and environment, or in their sampling weight, are listed under one key. The keys are sorted,
+     * so that the order does not depend on how the traces are stored.
+     */
+    private final Map<SeriesKey, List<Term>> terms;
+
+    private final Map<SeriesKey, List<SeriesKey>> ofAllRoutes;
+    private final Map<String, List<SeriesKey>> byService;
+    private final Map<List<String>, TimeSeries> traffic = new HashMap<>();
+    private final Map<String, SeriesSet> environments = new HashMap<>();
+    private final LongConsumer memory;
+    private long trafficBytes;
+
+    /** The set of which this is one environment; null if it has all. */
+    private final SeriesSet whole;
+
+    private final String environment;
+
+    /**
+     * One stored series.
+     *
+     * @param cells visits its counts, whose steps last {@code stepSeconds}
+     */
+    record Term(SeriesKey key, long stepSeconds, Consumer<RouteSeries.CellVisitor> cells) {}
+
+    /**
+     * Indexes time series by their keys.
+     *
+     * @param memory is told how many bytes the {@link TimeSeries} that are built from this set
+     *     currently take, and throws if the query may not use that much memory
+     */
+    SeriesSet(TimeGrid grid, Stream<Term> all, LongConsumer memory) {
+        this(grid, indexed(all), memory, null, null);
+    }
+
+    private SeriesSet(
+            TimeGrid grid,
+            Map<SeriesKey, List<Term>> terms,
+            LongConsumer memory,
+            SeriesSet whole,
+            String environment) {
+        this.grid = grid;
+        this.terms = terms;
+        this.memory = memory;
+        this.whole = whole;
+        this.environment = environment;
+        ofAllRoutes = Multimaps.asMap(Multimaps.index(terms.keySet(), SeriesKey::ofAllRoutes));
+        byService = Multimaps.asMap(Multimaps.index(terms.keySet(), SeriesKey::service));
+    }
+
+    static Stream<Term> termsOf(SeriesList list) {
+        return list.terms().stream().flatMap(SeriesSet::termsOf);
+    }
+
+    private static Stream<Term> termsOf(RouteSeries series) {
+        return IntStream.range(0, series.keys().size())
+                .mapToObj(
+                        number ->
+                                new Term(
+                                        series.keys().get(number),
+                                        series.stepSeconds(),
+                                        visitor -> series.forEach(number, visitor)));
+    }
+
+    private static Map<SeriesKey, List<Term>> indexed(Stream<Term> all) {
+        Map<SeriesKey, List<Term>> found =
+                all.collect(Collectors.groupingBy(term -> term.key.pooled()));
+        Map<SeriesKey, List<Term>> sorted = new LinkedHashMap<>();
+        new TreeMap<>(Maps.uniqueIndex(found.keySet(), SeriesKey::text))
+                .values()
+                .forEach(key -> sorted.put(key, found.get(key)));
+        return sorted;
+    }
+
+    /**
+     * Returns a set for each environment if a service runs in several. Otherwise it returns only
+     * this set, since services that call each other may not all state their environment.
+     */
+    List<SeriesSet> byEnvironment() {
+        boolean isShared =
+                byService.values().stream().anyMatch(keys -> environmentsOf(keys).size() > 1);
+        return isShared ? environmentsOf(keys()).stream().map(this::in).toList() : List.of(this);
+    }
+
+    private Set<String> environmentsOf(Collection<SeriesKey> keys) {
+        return termsOf(keys)
+                .map(term -> term.key.deployment().environment())
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Returns the series of this set that are in the environment of another, if that has one. */
+    SeriesSet like(SeriesSet other) {
+        return other.environment().map(this::in).orElse(this);
+    }
+
+    private SeriesSet in(String name) {
+        return environments.computeIfAbsent(
+                name,
+                _ -> {
+                    Map<SeriesKey, List<Term>> own = new LinkedHashMap<>();
+                    terms.forEach(
+                            (key, all) -> {
+                                for (Term term : all) {
+                                    if (term.key.deployment().environment().equals(name)) {
+                                        own.computeIfAbsent(key, _ -> new ArrayList<>()).add(term);
+                                    }
+                                }
+                            });
+                    return new SeriesSet(grid, own, memory, this, name);
+                });
+    }
+
+    /** Returns the environment to which this set is limited; empty if it has all. */
+    Optional<String> environment() {
+        return Optional.ofNullable(environment);
+    }
+
+    SeriesSet ofAllEnvironments() {
+        return whole == null ? this : whole;
+    }
+
+    TimeGrid grid() {
+        return grid;
+    }
+
+    /**
+     * Returns the keys of all time series. One key covers all versions and environments of its
+     * service, and all sampling weights.
+     */
+    Set<SeriesKey> keys() {
+        return terms.keySet();
+    }
+
+    /**
+     * Groups the keys of the time series that measure the same thing in different routes, such as a
+     * service's time in one database. The key of each group has "" as its route.
+     */
+    Map<SeriesKey, List<SeriesKey>> ofAllRoutes() {
+        return ofAllRoutes;
+    }
+
+    Set<String> services() {
+        return byService.keySet();
+    }
+
+    List<SeriesKey> keysOf(String service, Predicate<SeriesKey> test) {
+        return byService.getOrDefault(service, List.of()).stream().filter(test).toList();
+    }
+
+    /** Adds up the time series with the given {@link #keys}, over all versions and environments. */
+    TimeSeries sum(Collection<SeriesKey> keys) {
+        return sum(keys, _ -> true);
+    }
+
+    /**
+     * Adds up the time series with the given {@link #keys}, over the versions and environments that
+     * pass a test.
+     */
+    TimeSeries sum(Collection<SeriesKey> keys, Predicate<Deployment> test) {
+        List<Term> some = termsOf(keys).filter(term -> test.test(term.key().deployment())).toList();
+        return new TimeSeries(
+                grid.steps(), consumer -> some.forEach(term -> visit(term, 0, consumer)));
+    }
+
+    private Stream<Term> termsOf(Collection<SeriesKey> keys) {
+        return keys.stream().flatMap(key -> terms.getOrDefault(key, List.of()).stream());
+    }
+
+    /**
+     * Adds up time series whose duration buckets are shifted, so that the given bucket of each
+     * becomes the bucket {@code aligned}.
+     */
+    TimeSeries sumAligned(Map<SeriesKey, Integer> buckets, int aligned) {
+        return new TimeSeries(
+                grid.steps(),
+                consumer ->
+                        termsOf(buckets.keySet())
+                                .forEach(
+                                        term ->
+                                                visit(
+                                                        term,
+                                                        aligned - buckets.get(term.key.pooled()),
+                                                        consumer)));
+    }
+
+    private void visit(Term term, int shift, TimeSeries.Consumer consumer) {
+        double weight = term.key.adjustedCount();
+        term.cells.accept(
+                (stored, bucket, requests, calls, micros) -> {
+                    int step = grid.stepOf(stored * term.stepSeconds);
+                    if (step >= 0 && step < grid.steps()) {
+                        int shifted = Math.clamp(bucket + shift, 0, RouteSeries.BUCKETS - 1);
+                        consumer.accept(step, shifted, weight, requests, calls, micros);
+                    }
+                });
+    }
+
+    /**
+     * Returns the combinations of environment and version that occur in the time series with the
+     * given keys, in sorted order.
+     */
+    List<Deployment> deploymentsOf(Collection<SeriesKey> keys) {
+        return termsOf(keys)
+                .map(term -> term.key().deployment())
+                .distinct()
+                .sorted(
+                        Comparator.comparing(Deployment::environment)
+                                .thenComparing(Deployment::version))
+                .toList();
+    }
+
+    /**
+     * Returns the requests to a route, or to all routes of the service if {@code route} is "". The
+     * result is cached.
+     */
+    TimeSeries requestsTo(String service, String route) {
+        return traffic.computeIfAbsent(
+                List.of(service, route),
+                _ ->
+                        keptSum(
+                                keysOf(
+                                        service,
+                                        key ->
+                                                key.kind().isTraffic()
+                                                        && (route.isEmpty()
+                                                                || key.route().equals(route)))));
+    }
+
+    /** Returns the requests to all services. The result is cached. */
+    TimeSeries allRequests() {
+        return traffic.computeIfAbsent(
+                List.of(),
+                _ -> keptSum(keys().stream().filter(key -> key.kind().isTraffic()).toList()));
+    }
+
+    private TimeSeries keptSum(Collection<SeriesKey> keys) {
+        TimeSeries sum = sum(keys);
+        trafficBytes += sum.memoryBytes();
+        hold(0);
+        return sum;
+    }
+
+    /**
+     * Reports that the caller holds {@code bytes} of {@link TimeSeries}, on top of those that this
+     * set caches. Throws if the query may not use that much memory.
+     */
+    void hold(long bytes) {
+        memory.accept(trafficBytes + bytes);
+    }
+
+    /** Frees the series of single routes that {@link #requestsTo} has cached. */
+    void forgetRoutes() {
+        if (traffic.keySet().removeIf(key -> !key.isEmpty() && !key.getLast().isEmpty())) {
+            trafficBytes = traffic.values().stream().mapToLong(TimeSeries::memoryBytes).sum();
+        }
+    }
+}

@@ -1,0 +1,18 @@
+package io.tempo.querier.diagnosis.incident.series;
+
+/**
+ * The requests of some time steps.
+ *
+ * @param bad those that had an error or were slow
+ */
+record Share(RequestSums all, RequestSums bad) {
+
+    static Share of(Signal.Limits limits, int from, int to) {
+        return new Share(limits.all(from, to), limits.bad(from, to));
+    }
+
+    /** Returns the share from 0 to 1; 0 without requests. */
+    double value() {
+        return all.requests() == 0 ? 0 : Math.min(1, bad.requests() / all.requests());
+    }
+}

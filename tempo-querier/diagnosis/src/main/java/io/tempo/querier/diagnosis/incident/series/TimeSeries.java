@@ -1,0 +1,175 @@
+package io.tempo.querier.diagnosis.incident.series;
+
+/**
+ * Counts of requests by time step and duration bucket, added up from stored time series and kept as
+ * prefix sums. So the requests of any range of steps, at or above any bucket, are found in constant
+ * time. Immutable.
+ */
+final class TimeSeries {
+
+    private static final int REQUESTS = 0;
+    private static final int STORED = 1;
+    private static final int CALLS = 2;
+    private static final int MILLIS = 3;
+
+    /** The number of fields in {@link RequestSums}. */
+    static final int FIELDS = 4;
+
+    /**
+     * For each step, the number of earlier steps that have data. This is the step's row in {@code
+     * sums}, so empty steps take no row.
+     */
+    private final char[] rows;
+
+    /** Has one bit set for each duration bucket that has data. */
+    private final long buckets;
+
+    private final int width;
+
+    /**
+     * The cumulative totals, {@link #FIELDS} for each time step and duration bucket. The entry for
+     * step s and bucket b covers the requests before s that are in bucket b or a slower one. The
+     * totals of a range of steps are the difference of two entries.
+     */
+    private final double[] sums;
+
+    /**
+     * A source of request counts, each for one time step and duration bucket. It can be iterated
+     * more than once.
+     */
+    @FunctionalInterface
+    interface Cells {
+        void forEach(Consumer consumer);
+    }
+
+    /**
+     * Receives the counts of one time step and duration bucket. Because of sampling, each stored
+     * request stands for {@code weight} real ones.
+     */
+    @FunctionalInterface
+    interface Consumer {
+        void accept(int step, int bucket, double weight, long requests, long calls, long micros);
+    }
+
+    TimeSeries(int steps, Cells cells) {
+        rows = new char[steps + 1];
+        long[] seen = {0};
+        cells.forEach(
+                (step, bucket, _, _, _, _) -> {
+                    rows[step + 1] = 1;
+                    seen[0] |= 1L << bucket;
+                });
+        for (int step = 0; step < steps; step++) {
+            rows[step + 1] = (char) (rows[step + 1] + rows[step]);
+        }
+        buckets = seen[0];
+        width = FIELDS * (Long.bitCount(buckets) + 1);
+        sums = new double[(rows[steps] + 1) * width];
+        cells.forEach(
+                (step, bucket, weight, requests, calls, micros) -> {
+                    int at = position(step + 1, bucket);
+                    sums[at + REQUESTS] += weight * (double) requests;
+                    sums[at + STORED] += (double) requests;
+                    sums[at + CALLS] += weight * (double) calls;
+                    sums[at + MILLIS] += weight * (double) micros / 1000;
+                });
+        for (int row = width; row < sums.length; row += width) {
+            for (int at = row + width - FIELDS - 1; at >= row; at--) {
+                sums[at] += sums[at + FIELDS];
+            }
+            for (int at = row; at < row + width; at++) {
+                sums[at] += sums[at - width];
+            }
+        }
+    }
+
+    private int position(int step, int bucket) {
+        return rows[Math.clamp(step, 0, rows.length - 1)] * width
+                + FIELDS * Long.bitCount(buckets & ((1L << bucket) - 1));
+    }
+
+    /**
+     * Returns the totals of the requests from step {@code from} to before step {@code to}. Steps
+     * outside this series count as empty.
+     */
+    RequestSums between(int from, int to) {
+        return between(from, to, 0);
+    }
+
+    /**
+     * Returns the totals from step {@code from} to before step {@code to}, for the requests whose
+     * duration is in {@code bucket} or a higher one.
+     */
+    RequestSums between(int from, int to, int bucket) {
+        int start = position(from, bucket);
+        int end = position(to, bucket);
+        return sums[end + STORED] == sums[start + STORED]
+                ? RequestSums.NONE
+                : new RequestSums(
+                        sums[end + REQUESTS] - sums[start + REQUESTS],
+                        sums[end + STORED] - sums[start + STORED],
+                        sums[end + CALLS] - sums[start + CALLS],
+                        sums[end + MILLIS] - sums[start + MILLIS]);
+    }
+
+    /** Returns the number of stored requests from step {@code from} to before step {@code to}. */
+    double stored(int from, int to) {
+        return stored(from, to, 0);
+    }
+
+    /**
+     * Returns the number of stored requests whose duration is in {@code bucket} or a higher one,
+     * from step {@code from} to before step {@code to}.
+     */
+    double stored(int from, int to, int bucket) {
+        return sums[position(to, bucket) + STORED] - sums[position(from, bucket) + STORED];
+    }
+
+    /**
+     * Adds to {@code fields} the four {@link RequestSums} totals of the requests before {@code
+     * step} whose duration is in {@code bucket} or a higher one.
+     */
+    void addBefore(int step, int bucket, double[] fields) {
+        int at = position(step, bucket);
+        for (int field = 0; field < FIELDS; field++) {
+            fields[field] += sums[at + field];
+        }
+    }
+
+    static RequestSums sumsOf(double[] fields) {
+        return new RequestSums(fields[REQUESTS], fields[STORED], fields[CALLS], fields[MILLIS]);
+    }
+
+    /**
+     * For each time step, sets {@code highest[step]} to the duration bucket of the slowest request
+     * in that step, unless it is higher already.
+     */
+    void raiseToHighestBuckets(byte[] highest) {
+        for (int step = 0; step < highest.length; step++) {
+            while (rows[step + 1] > rows[step] && stored(step, step + 1, highest[step] + 1) > 0) {
+                highest[step]++;
+            }
+        }
+    }
+
+    /**
+     * Returns the totals of the requests in the duration bucket that contains the median of the
+     * given steps. The steps must have requests.
+     */
+    RequestSums median(int from, int to) {
+        int start = position(from, 0) + REQUESTS;
+        int end = position(to, 0) + REQUESTS;
+        double half = (sums[end] - sums[start]) / 2;
+        long higher = buckets;
+        for (int at = FIELDS; sums[end + at] - sums[start + at] > half; at += FIELDS) {
+            higher &= higher - 1;
+        }
+        int bucket = Long.numberOfTrailingZeros(higher);
+        return between(from, to, bucket).minus(between(from, to, bucket + 1));
+    }
+
+    /** Returns the approximate heap size in bytes. */
+    long memoryBytes() {
+        return (long) Character.BYTES * rows.length + (long) Double.BYTES * sums.length;
+    }
+}

@@ -1,0 +1,198 @@
+package io.tempo.querier.diagnosis.map;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
+
+import com.google.common.collect.Sets;
+
+import io.tempo.core.calls.CallTarget;
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.map.ServiceMap.Edge;
+import io.tempo.querier.diagnosis.map.ServiceMap.Node;
+import io.tempo.querier.facts.Count;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * Turns counted calls into the edges of the service map. A call may have no span of its callee,
+ * because that service is down or its span has not arrived. Such a call is assigned to the service
+ * that usually answers calls to the same address. If the callee stays unclear, a successful call
+ * may be left out, but a failed one never is.
+ */
+final class CallEdges {
+    /**
+     * How long a callee's span may take to arrive; SDKs export every five seconds. Until it
+     * arrives, a call to a service looks like a call to an external server.
+     */
+    private static final long ARRIVING_SECONDS = 15;
+
+    /**
+     * How far before the range to look for answered calls, to identify a service that is down for
+     * the whole range.
+     */
+    private static final long LOOKBACK_SECONDS = 3600;
+
+    private final MapSource source;
+    private final DiagnosisFilter traces;
+
+    private final Callees callees = new Callees();
+
+    private record Ends(String from, String to) {}
+
+    CallEdges(MapSource source, DiagnosisFilter traces) {
+        this.source = source;
+        this.traces = traces;
+    }
+
+    List<Edge> find(List<CallGroup> calls, long nowSeconds) throws InterruptedException {
+        List<CallGroup> groups = new ArrayList<>(calls);
+        callees.learn(groups);
+        var failed = groups.stream().filter(group -> group.outcome() == SpanOutcome.FAILED);
+        if (failed.anyMatch(group -> isExternal(group) || group.lacksDatabase())) {
+            lookBack();
+        }
+        Predicate<CallGroup> ambiguous =
+                group ->
+                        !group.isAnswered()
+                                && group.outcome() == SpanOutcome.OK
+                                && callees.of(group).size() > 1;
+        long leftOut = count(groups, ambiguous);
+        groups.removeIf(ambiguous);
+        Map<Ends, List<CallGroup>> edges = byEnds(groups);
+        leftOut += removeArriving(edges, nowSeconds);
+        if (leftOut > 0) {
+            source.warn(
+                    "Successful calls that are left out because no span says yet which service"
+                            + " answered: "
+                            + leftOut);
+        }
+        Set<Ends> stopped = stopped(edges, nowSeconds);
+        List<Edge> found = new ArrayList<>();
+        for (Map.Entry<Ends, List<CallGroup>> edge : edges.entrySet()) {
+            found.add(edge(edge.getKey(), edge.getValue(), stopped.contains(edge.getKey())));
+        }
+        return found;
+    }
+
+    /**
+     * Returns the edges that have had no calls since their caller began to fail. Some clients
+     * create no span if they cannot connect, so no failed call shows the problem.
+     */
+    private Set<Ends> stopped(Map<Ends, List<CallGroup>> edges, long nowSeconds)
+            throws InterruptedException {
+        Set<Ends> stopped = new HashSet<>();
+        for (Outage outage : Outage.ongoingIn(source.population(), nowSeconds - ARRIVING_SECONDS)) {
+            List<CallGroup> since = source.callsSince(outage.startSeconds());
+            since.removeIf(group -> !group.caller().equals(outage.service()));
+            if (2 * count(since, group -> group.outcome() == SpanOutcome.FAILED) >= outage.failed()
+                    || since.stream().anyMatch(CallGroup::isFolded)) {
+                continue;
+            }
+            for (Ends ends : Sets.difference(edges.keySet(), byEnds(since).keySet())) {
+                if (ends.from().equals(Node.serviceId(outage.service()))
+                        && edges.get(ends).stream().noneMatch(CallGroup::isFolded)
+                        && outage.misses(count(edges.get(ends), _ -> true))) {
+                    stopped.add(ends);
+                }
+            }
+        }
+        return stopped;
+    }
+
+    /**
+     * Learns from further traces which service answers at which address, since a service that is
+     * down answers nothing in the map's own traces. It reads a sample of the hour before the time
+     * range and, if the map has a filter, of all traces within the range.
+     */
+    private void lookBack() throws InterruptedException {
+        long start = Math.max(0, traces.startSeconds() - LOOKBACK_SECONDS);
+        long end = traces.equals(traces.everything()) ? traces.startSeconds() : traces.endSeconds();
+        if (start < end) {
+            callees.learn(source.usualCalls(DiagnosisFilter.of("", start, end)));
+        }
+    }
+
+    /**
+     * Removes the edges to external servers that appear only in the last {@link #ARRIVING_SECONDS}
+     * seconds, since their callee's spans may still arrive. Returns the number of calls removed.
+     */
+    private long removeArriving(Map<Ends, List<CallGroup>> edges, long nowSeconds)
+            throws InterruptedException {
+        long start = Math.max(traces.startSeconds(), nowSeconds - ARRIVING_SECONDS);
+        Predicate<CallGroup> mayArrive = one -> one.outcome() == SpanOutcome.OK && isExternal(one);
+        List<Ends> doubtful = new ArrayList<>(edges.keySet());
+        doubtful.removeIf(ends -> !edges.get(ends).stream().allMatch(mayArrive));
+        if (doubtful.isEmpty() || start >= traces.endSeconds() || !source.population().isExact()) {
+            return 0;
+        }
+        Map<Ends, List<CallGroup>> newest = byEnds(source.callsSince(start));
+        long removed = 0;
+        for (Ends ends : doubtful) {
+            long calls = count(edges.get(ends), _ -> true);
+            if (count(newest.getOrDefault(ends, List.of()), _ -> true) >= calls) {
+                edges.remove(ends);
+                removed += calls;
+            }
+        }
+        return removed;
+    }
+
+    private boolean isExternal(CallGroup group) {
+        return group.target().kind() == CallTarget.Kind.EXTERNAL && callees.of(group).isEmpty();
+    }
+
+    private Map<Ends, List<CallGroup>> byEnds(List<CallGroup> groups) {
+        Function<CallGroup, Ends> ends =
+                one -> new Ends(Node.serviceId(one.caller()), calleeId(one));
+        return groups.stream().collect(groupingBy(ends, HashMap::new, toList()));
+    }
+
+    private String calleeId(CallGroup group) {
+        Set<String> services = group.isAnswered() ? Set.of(group.callee()) : callees.of(group);
+        if (services.size() == 1) {
+            return Node.serviceId(services.iterator().next());
+        }
+        CallTarget target = callees.targetOf(group);
+        String name = target.name().isEmpty() ? target.rpcService() : target.name();
+        return Node.id(target.kind(), name.isEmpty() ? "unknown" : name);
+    }
+
+    private Edge edge(Ends ends, List<CallGroup> groups, boolean stopped)
+            throws InterruptedException {
+        Predicate<CallGroup> failed = group -> group.outcome() == SpanOutcome.FAILED;
+        boolean toService = ends.to().startsWith(Node.serviceId(""));
+        List<String> conditions =
+                groups.stream().map(CallGroup::condition).distinct().sorted().toList();
+
+        return new Edge(
+                ends.from(),
+                ends.to(),
+                count(groups, _ -> true),
+                count(groups, failed),
+                count(groups, group -> group.outcome() == SpanOutcome.REFUSED),
+                toService ? count(groups, failed.and(group -> !group.isAnswered())) : 0,
+                stopped,
+                (double) CallGroup.p95(groups) / 1e6,
+                false,
+                source.population().marked().spans(sum(groups, _ -> true)).isEstimate(),
+                conditions.size() == 1
+                        ? conditions.getFirst()
+                        : "((" + String.join(") || (", conditions) + "))");
+    }
+
+    private static long count(List<CallGroup> groups, Predicate<CallGroup> wanted) {
+        return sum(groups, wanted).rounded();
+    }
+
+    private static Count sum(List<CallGroup> groups, Predicate<CallGroup> wanted) {
+        return groups.stream().filter(wanted).map(CallGroup::calls).reduce(Count.NONE, Count::plus);
+    }
+}

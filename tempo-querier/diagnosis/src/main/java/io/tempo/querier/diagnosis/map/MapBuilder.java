@@ -1,0 +1,171 @@
+package io.tempo.querier.diagnosis.map;
+
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.ReportNumbers;
+import io.tempo.querier.diagnosis.map.ServiceMap.Edge;
+import io.tempo.querier.diagnosis.map.ServiceMap.Node;
+import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.facts.CallCounts;
+import io.tempo.querier.facts.Count;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Builds the service map of a selection of traces. Not thread-safe; use one builder for each map.
+ */
+public final class MapBuilder {
+    /**
+     * Limits the edges of a map, since a crawler calls more hosts than anyone can look at. Edges
+     * with failures are never dropped.
+     */
+    private static final int MAX_EDGES = 10_000;
+
+    private final MapSource source;
+    private final DiagnosisFilter traces;
+    private final Map<String, Node> nodes = new TreeMap<>();
+    private final List<Edge> edges = new ArrayList<>();
+
+    /** The ids of the nodes whose request counts are estimates. */
+    private final Set<String> estimated = new HashSet<>();
+
+    /** Creates a builder with an empty map. */
+    public MapBuilder(DiagnosisSession session, DiagnosisFilter traces) {
+        this.source = new MapSource(session, traces);
+        this.traces = traces;
+    }
+
+    /**
+     * Adds the services with their request counts, and an edge for the calls between each pair of
+     * nodes.
+     */
+    public void addCalls(Instant now) throws InterruptedException {
+        FilteredTraces population = source.population();
+        CallCounts counts = population.calls();
+        Map<String, Count> requests = new HashMap<>();
+        Map<String, Count> failed = new HashMap<>();
+        counts.groups()
+                .forEach(
+                        (group, spans) -> {
+                            if (group.isRequest()) {
+                                Count count =
+                                        Count.of(
+                                                group.weight() * (double) spans.total(),
+                                                group.weight() == 1);
+                                requests.merge(group.service(), count, Count::plus);
+                                failed.merge(
+                                        group.service(),
+                                        group.call().outcome() == SpanOutcome.FAILED
+                                                ? count
+                                                : Count.NONE,
+                                        Count::plus);
+                            }
+                        });
+        for (String service : requests.keySet()) {
+            add(
+                    Node.serviceId(service),
+                    requests.get(service).rounded(),
+                    failed.get(service).rounded());
+            if (population.marked().spans(requests.get(service)).isEstimate()) {
+                estimated.add(Node.serviceId(service));
+            }
+        }
+        List<CallGroup> calls = CallGroup.of(counts);
+        if (calls.stream().anyMatch(CallGroup::isFolded)) {
+            source.warn(
+                    "There are thousands of connections, so rare ones are counted together as "
+                            + CallCounts.OTHER_TARGETS
+                            + ". Counts that are marked may be too low.");
+        }
+        if (counts.durationError() > 0) {
+            source.warn(
+                    "There are so many connections that latencies are rounded by up to %s."
+                            .formatted(ReportNumbers.percent(counts.durationError())));
+        }
+        if (!population.isExact() && traces.isEverything()) {
+            addRare(calls);
+        }
+        edges.addAll(new CallEdges(source, traces).find(calls, now.getEpochSecond()));
+    }
+
+    /**
+     * Adds the rare calls that were missed because only a sample of a long time range was read.
+     * Their counts come from the span counts that indexes have precomputed.
+     */
+    private void addRare(List<CallGroup> sampled) throws InterruptedException {
+        Function<CallGroup, List<Object>> ends =
+                one -> List.of(one.caller(), one.callee(), one.outcome());
+        Set<List<Object>> known = new HashSet<>();
+        sampled.forEach(group -> Collections.addAll(known, group.callerEnd(), ends.apply(group)));
+        // A block may hold a call without the span that answers it, so compare unanswered calls
+        // only by what the caller's span says.
+        CallGroup.ofRollups(source, traces).stream()
+                .filter(
+                        group ->
+                                !known.contains(
+                                        group.isAnswered() ? ends.apply(group) : group.callerEnd()))
+                .forEach(sampled::add);
+    }
+
+    /** Adds an edge for each pair of services that only span links connect. */
+    public void addLinks() throws InterruptedException {
+        for (Edge link : LinkEdges.find(source, traces)) {
+            Stream<Edge> fromSender =
+                    edges.stream().filter(edge -> edge.from().equals(link.from()));
+            if (fromSender.noneMatch(edge -> edge.to().equals(link.to()))) {
+                edges.add(link);
+            }
+        }
+    }
+
+    /** Returns the map with the nodes and edges that were added. */
+    public ServiceMap build() throws InterruptedException {
+        edges.sort(
+                Comparator.comparing(Edge::stopped)
+                        .thenComparingLong(Edge::failed)
+                        .thenComparingLong(Edge::calls)
+                        .reversed()
+                        .thenComparing(Edge::from)
+                        .thenComparing(Edge::to));
+        long failing = edges.stream().filter(edge -> edge.failed() > 0).count();
+        List<Edge> kept = edges.stream().limit(Math.max(MAX_EDGES, failing)).toList();
+        if (kept.size() < edges.size()) {
+            source.warn(
+                    "Rare connections without failures that are left out: "
+                            + (edges.size() - kept.size()));
+        }
+        Map<String, Node> called = new TreeMap<>();
+        for (Edge edge : kept) {
+            add(edge.from(), 0, 0);
+            if (edge.estimated()) {
+                estimated.add(edge.to());
+            }
+            called.merge(edge.to(), Node.of(edge.to(), edge.calls(), edge.failed()), Node::plus);
+        }
+        called.forEach((id, node) -> nodes.merge(id, node, Node::max));
+
+        ServiceNodes services = new ServiceNodes(nodes.keySet());
+        return new ServiceMap(
+                nodes.values().stream()
+                        .map(node -> services.shortened(node).marked(estimated.contains(node.id())))
+                        .toList(),
+                kept.stream().map(services::shortened).toList(),
+                source.warnings());
+    }
+
+    private void add(String id, long requests, long failed) {
+        nodes.merge(id, Node.of(id, requests, failed), Node::plus);
+    }
+}

@@ -1,0 +1,145 @@
+package io.tempo.querier.diagnosis.map;
+
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.core.traceql.metrics.Series;
+import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.diagnosis.traces.SampleLimit;
+import io.tempo.querier.frontend.MetricsAnswer;
+
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Runs the queries for one service map, and collects their warnings. Methods block, and fail in the
+ * same ways as the query-frontend's. Not thread-safe.
+ */
+final class MapSource {
+
+    /**
+     * The queried time range is divided into this many steps, which is enough to tell when an
+     * {@link Outage} began.
+     */
+    private static final int STEPS = 60;
+
+    private static final SampleLimit FOR_EXAMPLES = new SampleLimit(4, 0, true, _ -> false);
+
+    /** The map of a long range starts no optional search once it has run this many jobs. */
+    private static final int MAX_JOBS_OF_LONG_RANGE = 350;
+
+    private final DiagnosisSession session;
+    private final DiagnosisFilter traces;
+    private final Set<String> warnings = new LinkedHashSet<>();
+    private FilteredTraces population;
+
+    /** The traces in which {@link #examples} searches, which is always in the same time range. */
+    private FilteredTraces searched;
+
+    MapSource(DiagnosisSession session, DiagnosisFilter traces) {
+        this.session = session;
+        this.traces = traces;
+    }
+
+    /** Returns the traces that the map covers. */
+    FilteredTraces population() throws InterruptedException {
+        if (population == null) {
+            population = FilteredTraces.of(session, traces, Math.ceilDiv(traces.seconds(), STEPS));
+        }
+        return population;
+    }
+
+    /** Returns the calls in the map's traces from the given Unix second on. */
+    List<CallGroup> callsSince(long second) throws InterruptedException {
+        FilteredTraces since = population().during(second, traces.endSeconds());
+        return session.releasing(() -> CallGroup.of(since.calls()));
+    }
+
+    /**
+     * Returns the calls in a small sample of all traces of a time range, which shows who usually
+     * calls whom.
+     */
+    List<CallGroup> usualCalls(DiagnosisFilter time) throws InterruptedException {
+        return session.releasing(
+                () -> CallGroup.of(FilteredTraces.sketchOf(session, time).calls()));
+    }
+
+    /**
+     * Runs a metrics query that gives one value for its whole range, without combining the spans
+     * that a trace has in different blocks.
+     */
+    List<Series> measure(DiagnosisFilter query) throws InterruptedException {
+        String hints =
+                session.isLong(traces) ? "join=false, " + session.scanLimitHint() : "join=false";
+        MetricsAnswer answer =
+                session.metrics(query.query() + " with (" + hints + ")", query.instant());
+        warnings.addAll(answer.warnings());
+        return answer.series();
+    }
+
+    /** Returns the newest traces that match a search, each with one of its matching spans. */
+    List<TraceMatch> search(DiagnosisFilter query, int limit) throws InterruptedException {
+        return session.search(query, limit);
+    }
+
+    /**
+     * Returns up to {@code limit} of the map's traces in which a service has a span that meets a
+     * condition, each with one such span. This is normally a search for the newest ones. With a
+     * filter in a large time range, such a search would be too slow, so only a sample of the
+     * service's traces is searched.
+     *
+     * @param stages pipeline stages to append to the filter, each beginning with {@code |}
+     */
+    List<TraceMatch> examples(
+            DiagnosisFilter time, String service, String condition, String stages, int limit)
+            throws InterruptedException {
+        if (time.isEverything() || population().isSmall()) {
+            return search(SpanQueries.where(time, condition, stages), limit);
+        }
+        if (searched == null) {
+            searched =
+                    population().range().isSampled()
+                            ? FilteredTraces.of(session, time, FOR_EXAMPLES, time.seconds())
+                            : population();
+        }
+        return searched
+                .searchAmongThoseOf(
+                        service, SpanQueries.where(time.everything(), condition, stages), 4 * limit)
+                .stream()
+                .sorted(Comparator.comparingLong(TraceMatch::startNanos).reversed())
+                .limit(limit)
+                .toList();
+    }
+
+    /**
+     * Reads a trace by its id within the time range of a selection. If the trace is too large, only
+     * its oldest spans are returned.
+     */
+    TracesData trace(TraceId id, DiagnosisFilter range) throws InterruptedException {
+        return session.trace(id, range);
+    }
+
+    /** Returns whether the map may start further searches. */
+    boolean hasJobsLeft() throws InterruptedException {
+        return session.queries().jobs() <= MAX_JOBS_OF_LONG_RANGE || !session.isLong(traces);
+    }
+
+    void warn(String text) {
+        warnings.add(text);
+    }
+
+    /** Returns the warnings about incomplete results from the queries so far. */
+    List<String> warnings() throws InterruptedException {
+        return Stream.concat(
+                        warnings.stream(),
+                        (population == null ? session.unreadable() : population.warnings())
+                                .stream())
+                .distinct()
+                .toList();
+    }
+}

@@ -1,0 +1,85 @@
+package io.tempo.querier.diagnosis.requests;
+
+import com.google.common.collect.Table;
+import com.google.common.collect.TreeBasedTable;
+
+import io.tempo.core.cause.Outcome;
+import io.tempo.core.counts.CountHistogram;
+import io.tempo.core.counts.CountKey;
+import io.tempo.core.counts.CountKey.Kind;
+import io.tempo.core.counts.CountSpec;
+import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.diagnosis.traces.MarkedCounts;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Counts the requests of a selection by their start and duration. Not thread-safe. */
+public final class Requests {
+    private final Table<Integer, Integer, double[]> cells = TreeBasedTable.create();
+    private boolean lacksRoots;
+
+    private Requests() {}
+
+    /** Counts the requests of a selection in time steps of {@code stepSeconds}. */
+    public static RequestReport count(
+            DiagnosisSession session, DiagnosisFilter selection, long stepSeconds)
+            throws InterruptedException {
+        FilteredTraces population =
+                FilteredTraces.of(session, selection, stepSeconds, Kind.REQUEST, Kind.ERROR);
+        population.omitErrorDetails();
+        MarkedCounts.Requests counts = population.marked().requests();
+        Requests requests = new Requests();
+        counts.strata().forEach(requests::add);
+        return requests.report(population, counts);
+    }
+
+    private void add(CountKey stratum, CountHistogram tally) {
+        double weight = stratum.adjustedCount();
+        lacksRoots |= (stratum.variant() & CountKey.ROOTLESS) != 0;
+        tally.cells()
+                .forEach(
+                        (step, bin, more) -> {
+                            double[] cell =
+                                    cells.row((int) step).computeIfAbsent(bin, _ -> new double[2]);
+                            cell[0] += weight * (double) more;
+                            cell[1] +=
+                                    stratum.outcome() == Outcome.FAILED
+                                            ? weight * (double) more
+                                            : 0;
+                        });
+    }
+
+    private RequestReport report(FilteredTraces population, MarkedCounts.Requests counted)
+            throws InterruptedException {
+        Map<String, Boolean> estimated = new LinkedHashMap<>();
+        estimated.put("requests", counted.total().isEstimate());
+        estimated.put("failedRequests", counted.failed().isEstimate());
+        estimated.put("requestsWithErrors", counted.withErrors().isEstimate());
+        estimated.put("cells", counted.inCells().isEstimate());
+        estimated.values().removeIf(Boolean.FALSE::equals);
+        List<RequestReport.Cell> shown = new ArrayList<>();
+        for (var cell : cells.cellSet()) {
+            long[] counts = Arrays.stream(cell.getValue()).mapToLong(Math::round).toArray();
+            shown.add(
+                    new RequestReport.Cell(
+                            cell.getRowKey(), cell.getColumnKey(), counts[0], counts[1]));
+        }
+        CountSpec plan = population.plan();
+        return new RequestReport(
+                counted.total().rounded(),
+                counted.failed().rounded(),
+                counted.withErrors().rounded(),
+                lacksRoots,
+                List.copyOf(estimated.keySet()),
+                1000 * plan.startSecond(),
+                1000 * plan.stepSeconds(),
+                shown,
+                population.warnings());
+    }
+}

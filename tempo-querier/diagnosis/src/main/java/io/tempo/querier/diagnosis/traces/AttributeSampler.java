@@ -1,0 +1,356 @@
+package io.tempo.querier.diagnosis.traces;
+
+import io.tempo.core.cause.ErrorKey;
+import io.tempo.core.index.facts.ErrorFact;
+import io.tempo.core.index.facts.HashIndex;
+import io.tempo.core.index.facts.PackedColumns;
+import io.tempo.core.model.TraceId;
+import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.WeightedTrace;
+import io.tempo.querier.facts.ListMatchingTraces;
+import io.tempo.querier.facts.SelectSplitTraces;
+import io.tempo.querier.facts.join.JoinedTrace;
+import io.tempo.querier.facts.scan.KeyBloomFilter;
+import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.facts.scan.SelectedTraces;
+import io.tempo.querier.frontend.DiagnosisQueries.Located;
+import io.tempo.querier.job.SourceSlice;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+/**
+ * Draws a sample of a {@link FilteredTraces}'s traces, so that their attributes can be read.
+ * Reading attributes costs at least one Parquet page of every column in each row group that is
+ * touched. So the sampler starts with a few row groups that are spread over the time range, and
+ * adds more only if these have too few matching traces. Not thread-safe.
+ */
+public final class AttributeSampler {
+    private static final int FIRST_ROW_GROUPS = 4;
+
+    /**
+     * Limits the cost of a sample in a large range: its traces lie on at most this many pages of
+     * each column.
+     */
+    private static final int MAX_PAGES = 60;
+
+    private static final int TRACES_PER_PAGE = 128;
+
+    private final FilteredTraces population;
+    private final DiagnosisSession session;
+    private final SelectedTraces choice;
+
+    /** Null if each trace is read only from the source in which it was found. */
+    private JoinedSplitTraces joined;
+
+    private HashIndex excluded = new HashIndex(0);
+
+    /**
+     * A sampled trace. {@code page} is equal for traces that are neighbours in a block, and so
+     * probably share a Parquet page.
+     */
+    record Pick(long key, Located trace, double samplingHash, double adjustedCount, Object page) {}
+
+    /** The result of one job. */
+    private record Listed(SourceSlice source, PackedColumns rows) {
+        LongStream keys() {
+            return IntStream.range(0, rows.rows())
+                    .mapToLong(row -> rows.get(ListMatchingTraces.KEY, row));
+        }
+    }
+
+    /**
+     * A uniform sample of traces.
+     *
+     * @param weight how many stored traces each sampled trace represents
+     */
+    public record Picked(DiagnosisSession session, List<Pick> picks, double weight) {
+        /** Returns the ids of the sampled traces, with the blocks or segments that hold them. */
+        public List<Located> traces() {
+            return picks.stream().map(Pick::trace).toList();
+        }
+
+        /** Returns this sample without the traces that also belong to another population. */
+        public Picked without(FilteredTraces other) throws InterruptedException {
+            Set<Long> shared =
+                    new AttributeSampler(other).among(picks.stream().mapToLong(Pick::key));
+            return new Picked(
+                    session,
+                    picks.stream().filter(one -> !shared.contains(one.key)).toList(),
+                    weight);
+        }
+
+        /**
+         * Runs a search on the sampled traces, and returns the matches with their weights. A match
+         * lists at most {@code spans} spans for each group of spans that the TraceQL query returns.
+         */
+        public List<WeightedTrace> search(DiagnosisFilter search, int spans)
+                throws InterruptedException {
+            Map<TraceId, Pick> byId = new HashMap<>();
+            picks.forEach(one -> byId.put(one.trace.id(), one));
+            return session.search(search, spans, traces()).stream()
+                    .map(
+                            match -> {
+                                Pick pick = byId.get(match.traceId());
+                                return new WeightedTrace(
+                                        match,
+                                        weight * pick.adjustedCount,
+                                        pick.key,
+                                        pick.trace.sources());
+                            })
+                    .toList();
+        }
+    }
+
+    /**
+     * Creates a sampler for a population. This puts together its traces that are stored in several
+     * blocks, if that has not happened yet.
+     */
+    public AttributeSampler(FilteredTraces population) throws InterruptedException {
+        this(population, population.range().joined(), population.choice());
+    }
+
+    private AttributeSampler(
+            FilteredTraces population, JoinedSplitTraces joined, SelectedTraces choice) {
+        this.population = population;
+        this.session = population.session();
+        this.joined = joined;
+        this.choice = choice;
+    }
+
+    /**
+     * Creates a sampler for a query that reads only spans of the operations that are sampled. In a
+     * large range, a trace is then read only from the source that has such a span, since each
+     * further block would cost a dictionary and a page of every column. Without a filter, this
+     * needs no join of split traces.
+     */
+    public static AttributeSampler ofSpans(FilteredTraces population) throws InterruptedException {
+        DiagnosisFilter selection = population.selection();
+        if (!isLarge(population)) {
+            return new AttributeSampler(population);
+        }
+        ReadWindow extent =
+                population
+                        .range()
+                        .planned()
+                        .during(selection.startSeconds(), selection.endSeconds());
+        return new AttributeSampler(
+                population,
+                null,
+                selection.isEverything()
+                        ? SelectedTraces.ofAll(extent, KeyBloomFilter.NONE)
+                        : population.choice());
+    }
+
+    /** Returns whether the time range has so many traces that few sampled ones share a page. */
+    public static boolean isLarge(FilteredTraces population) throws InterruptedException {
+        DiagnosisSession session = population.session();
+        return session.tracesIn(population.selection()) > session.limits().sampledTraces();
+    }
+
+    /** Makes this sampler skip the traces that have any of the given errors, and returns it. */
+    public AttributeSampler without(Collection<ErrorKey> errors) {
+        excluded = HashIndex.of(errors.stream().mapToLong(ListMatchingTraces::hashOf));
+        return this;
+    }
+
+    /** Samples up to {@code limit} traces that have a span of any of the given operations. */
+    public Picked withAny(Collection<Operation> operations, int limit) throws InterruptedException {
+        return pick(
+                ListMatchingTraces.Test.OPERATION,
+                operations.stream().mapToLong(Operation::hash),
+                limit);
+    }
+
+    /**
+     * Samples up to {@code limit} traces whose spans in some block pass {@code test} for one of the
+     * hashes.
+     */
+    public Picked pick(ListMatchingTraces.Test test, LongStream hashes, int limit)
+            throws InterruptedException {
+        ListMatchingTraces query =
+                new ListMatchingTraces(choice, test, HashIndex.of(hashes), excluded, limit);
+        List<SourceSlice> scopes =
+                CountedRange.spread(population.range().rowGroups(choice.extent(), false));
+        Map<Long, Pick> found = new HashMap<>();
+        // Each trace has a pseudo-random number from 0 to 1, and each row group returns up to
+        // "limit" matches with the lowest numbers. For a fair sample, keep only the numbers that
+        // every row group has listed completely. If a full list ends at 0.2, for example, the
+        // sample has the traces up to 0.2, which are a fifth of all.
+        double share = 1;
+        int asked = 0;
+        while (asked < scopes.size() && found.size() < limit) {
+            // A few blocks of a sample of blocks could miss a burst, or have nothing else.
+            int first =
+                    population.isSmall() || population.range().isSampled()
+                            ? scopes.size()
+                            : FIRST_ROW_GROUPS;
+            int end = Math.min(scopes.size(), Math.max(first, 4 * asked));
+            List<Listed> lists = new ArrayList<>();
+            population
+                    .range()
+                    .ask(
+                            query,
+                            scopes.subList(asked, end),
+                            (source, answer) -> lists.add(new Listed(source, answer.list())));
+            if (joined != null && population.range().isJoinedInQueriers()) {
+                HashIndex keys = HashIndex.of(lists.stream().flatMapToLong(Listed::keys));
+                joined =
+                        joined.with(
+                                population.range(),
+                                choice,
+                                new SelectSplitTraces.WithKeys(keys),
+                                keys.size());
+            }
+            for (Listed listed : lists) {
+                double last = add(query, listed.source, listed.rows, found);
+                share = listed.rows.rows() < limit ? share : Math.min(share, last);
+            }
+            asked = end;
+        }
+        if (joined != null && test == ListMatchingTraces.Test.ERROR && found.size() < limit) {
+            joined =
+                    joined.with(
+                            population.range(),
+                            choice,
+                            new SelectSplitTraces.WithErrors(query.wanted(), excluded),
+                            limit);
+            addJoinedErrors(query, found);
+        }
+        List<Pick> picks = new ArrayList<>();
+        Set<Object> pages = new HashSet<>();
+        for (Pick next :
+                found.values().stream()
+                        .sorted(Comparator.comparingDouble(Pick::samplingHash))
+                        .toList()) {
+            pages.add(next.page);
+            if (next.samplingHash > share
+                    || picks.size() == limit
+                    || (pages.size() > MAX_PAGES && (joined == null || !population.isSmall()))) {
+                share = Math.min(share, next.samplingHash);
+                break;
+            }
+            picks.add(next);
+        }
+        double unread = (double) scopes.size() / Math.max(1, asked) / choice.extent().share();
+        return new Picked(session, picks, unread / share);
+    }
+
+    /**
+     * Adds the traces of one job's result list to {@code found}, and returns the highest {@link
+     * ListMatchingTraces#SAMPLING_HASH} in the list.
+     */
+    private double add(
+            ListMatchingTraces query,
+            SourceSlice source,
+            PackedColumns list,
+            Map<Long, Pick> found) {
+        double last = 0;
+        for (int row = 0; row < list.rows(); row++) {
+            long key = list.get(ListMatchingTraces.KEY, row);
+            double samplingHash =
+                    Double.longBitsToDouble(list.get(ListMatchingTraces.SAMPLING_HASH, row));
+            last = Math.max(last, samplingHash);
+            int number = joined == null ? -1 : joined.find(key);
+            JoinedTrace split = number < 0 ? null : joined.get(number);
+            if (split == null || passes(query, split)) {
+                TraceId id =
+                        new TraceId(
+                                list.get(ListMatchingTraces.ID_HIGH, row),
+                                list.get(ListMatchingTraces.ID_LOW, row));
+                found.putIfAbsent(
+                        key,
+                        new Pick(
+                                key,
+                                new Located(
+                                        id,
+                                        split == null ? List.of(source.key()) : split.sources()),
+                                samplingHash,
+                                population.range().weightOf(source.key())
+                                        * Double.longBitsToDouble(
+                                                list.get(ListMatchingTraces.ADJUSTED_COUNT, row)),
+                                List.of(
+                                        source.key(),
+                                        list.getInt(ListMatchingTraces.ROW, row)
+                                                / TRACES_PER_PAGE)));
+            }
+        }
+        return last;
+    }
+
+    /**
+     * Tests the errors of a trace again after its spans from several blocks were put together,
+     * since a single block cannot tell which errors were only passed on.
+     */
+    private boolean passes(ListMatchingTraces query, JoinedTrace trace) {
+        return !ListMatchingTraces.hasAny(trace.errors(), excluded)
+                && (query.test() != ListMatchingTraces.Test.ERROR
+                        || ListMatchingTraces.hasAny(trace.errors(), query.wanted()));
+    }
+
+    /**
+     * Adds the traces with a wanted error that the jobs have missed. A job sees only one block, and
+     * may describe an error differently than it appears in the whole trace. For example, a time-out
+     * names the callee that it waited for, whose span may be in another block.
+     */
+    private void addJoinedErrors(ListMatchingTraces query, Map<Long, Pick> found) {
+        for (int number = 0; number < joined.size() && found.size() < query.limit(); number++) {
+            long key = joined.key(number);
+            if (joined.hasErrors(number) && choice.selects(key) && !found.containsKey(key)) {
+                JoinedTrace trace = joined.get(number);
+                double weight = population.range().weightOf(trace);
+                if (weight > 0 && passes(query, trace) && trace.isIn(choice.extent())) {
+                    ErrorFact error = trace.errors().getFirst();
+                    Located located = new Located(error.trace(), trace.sources());
+                    found.put(
+                            key,
+                            new Pick(
+                                    key,
+                                    located,
+                                    joined.samplingHashOf(trace),
+                                    weight * error.adjustedCount(),
+                                    key));
+                }
+            }
+        }
+    }
+
+    /**
+     * Returns those of the given trace keys (hashes of id and tenant) whose traces belong to the
+     * population.
+     */
+    public Set<Long> among(LongStream keys) throws InterruptedException {
+        HashIndex wanted = HashIndex.of(keys);
+        Set<Long> found = new HashSet<>();
+        population
+                .range()
+                .ask(
+                        new ListMatchingTraces(
+                                choice,
+                                ListMatchingTraces.Test.KEY,
+                                wanted,
+                                excluded,
+                                Math.max(1, wanted.size())),
+                        false,
+                        (_, answer) ->
+                                IntStream.range(0, answer.list().rows())
+                                        .forEach(
+                                                row ->
+                                                        found.add(
+                                                                answer.list()
+                                                                        .get(
+                                                                                ListMatchingTraces
+                                                                                        .KEY,
+                                                                                row))));
+        return found;
+    }
+}

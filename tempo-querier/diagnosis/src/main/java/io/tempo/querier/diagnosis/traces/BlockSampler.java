@@ -1,0 +1,336 @@
+package io.tempo.querier.diagnosis.traces;
+
+import com.google.common.hash.Hashing;
+
+import io.tempo.core.counts.CountKey;
+import io.tempo.core.index.facts.ErrorBursts;
+import io.tempo.core.index.facts.ErrorsByBlock;
+import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.frontend.SourceTimes;
+import io.tempo.querier.job.SourceSlice;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * Draws a stratified sample of the blocks of a long time range. Of 6,000 blocks, two have a
+ * five-minute outage, so a uniform sample would miss it, or else multiply it by hundreds. The error
+ * counts of each block are known, and divide the blocks into strata:
+ *
+ * <ol>
+ *   <li>A <em>burst</em> is a run of blocks that have far more of an error than the range has on
+ *       average. The largest bursts get up to half of the sample, and short ones are read whole.
+ *   <li>The other blocks are divided by time into runs of equally many traces. One block of each is
+ *       drawn, with a probability in proportion to its traces.
+ *   <li>A sample for counting errors also gets a block for each error that it still lacks.
+ * </ol>
+ *
+ * <p>The same blocks give the same sample, so the requests of a page agree. Not thread-safe.
+ */
+final class BlockSampler {
+    /** Bursts of one error are separate if they are further apart than this. */
+    private static final long BURST_GAP_SECONDS = 600;
+
+    /** The errors of a block with fewer of its traces in the range most likely lie outside. */
+    private static final double MIN_SHARE_FOR_ERRORS = 0.05;
+
+    private final ReadWindow extent;
+    private final SourceTimes times;
+    private final List<SourceSlice> sources;
+
+    /** The blocks that may be counted, by time. A block's number is its index. */
+    private final List<SourceSlice> blocks;
+
+    private final double[] tracesInRange;
+    private final ErrorsByBlock errors;
+
+    /** The errors, the most frequent first. */
+    private final List<CountKey> errorsByCount;
+
+    private final ErrorBursts scored;
+
+    /**
+     * @param rank 0 for the largest burst of its error, 1 for the next
+     */
+    private record Burst(CountKey error, List<Integer> blocks, double score, int rank) {}
+
+    /**
+     * Reads the times and the error counts of the blocks.
+     *
+     * @param sources all sources within reach of the time range
+     * @param candidates those in the range that may match the filter
+     */
+    BlockSampler(
+            DiagnosisSession session,
+            ReadWindow extent,
+            List<SourceSlice> sources,
+            List<SourceSlice> candidates)
+            throws InterruptedException {
+        this.extent = extent;
+        List<SourceSlice> all = candidates.stream().filter(CountedRange::isBlock).toList();
+        ErrorsByBlock errorsOfAll = session.queries().errorsOf(all);
+        times = session.queries().times();
+        times.read(all);
+        this.sources = byTime(sources);
+        blocks = byTime(all).stream().filter(block -> shareOf(block) > 0).toList();
+        tracesInRange =
+                blocks.stream()
+                        .mapToDouble(block -> shareOf(block) * CountedRange.tracesOf(block))
+                        .toArray();
+        Map<Object, Integer> numbers = new HashMap<>();
+        double[] scoredTraces = tracesInRange.clone();
+        for (int block = 0; block < blocks.size(); block++) {
+            if (shareOf(blocks.get(block)) >= MIN_SHARE_FOR_ERRORS) {
+                numbers.put(blocks.get(block).key(), block);
+                scoredTraces[block] = (double) CountedRange.tracesOf(blocks.get(block));
+            }
+        }
+        int[] renumbered =
+                all.stream().mapToInt(one -> numbers.getOrDefault(one.key(), -1)).toArray();
+        errors = new ErrorsByBlock(blocks.size());
+        errors.add(errorsOfAll, block -> renumbered[block]);
+        session.keep(errors.memoryBytes());
+        errorsByCount = errors.mostFrequentFirst();
+        scored = new ErrorBursts(errors, scoredTraces);
+    }
+
+    private double shareOf(SourceSlice block) {
+        return times.of(block).shareIn(extent.startSecond(), extent.endSecond());
+    }
+
+    private List<SourceSlice> byTime(List<SourceSlice> some) {
+        return some.stream()
+                .map(one -> Map.entry(times.positionOf(one), one))
+                .sorted(
+                        Map.Entry.<Long, SourceSlice>comparingByKey()
+                                .thenComparing(one -> one.getValue().key().toString()))
+                .map(Map.Entry::getValue)
+                .toList();
+    }
+
+    /** Returns all sources within reach of the time range. */
+    List<SourceSlice> sources() {
+        return sources;
+    }
+
+    /**
+     * Draws a sample.
+     *
+     * @param ofErrors whether it should have as many different errors as possible
+     */
+    BlockSample draw(SampleLimit limit, boolean ofErrors) {
+        // For each block, the sampled block that represents it; -1 until that is decided.
+        int[] representatives = new int[blocks.size()];
+        Arrays.setAll(representatives, block -> blocks.size() <= limit.blocks() ? block : -1);
+        if (blocks.size() > limit.blocks()) {
+            drawFocus(limit, representatives);
+            drawBursts(limit.blocks() / 2 - drawn(representatives).size(), representatives);
+            int left = limit.blocks() - drawn(representatives).size();
+            drawByTime(
+                    ofErrors && !limit.isForced() ? Math.ceilDiv(left, 3) : left, representatives);
+            drawMissingErrors(limit.blocks(), representatives);
+        }
+        Map<Object, List<SourceSlice>> represented = new LinkedHashMap<>();
+        List<SourceSlice> counted = new ArrayList<>();
+        drawn(representatives).forEach(block -> counted.add(blocks.get(block)));
+        sources.stream().filter(source -> !CountedRange.isBlock(source)).forEach(counted::add);
+        counted.forEach(source -> represented.put(source.key(), new ArrayList<>(List.of(source))));
+        for (int block = 0; block < blocks.size(); block++) {
+            if (representatives[block] != block) {
+                represented.get(blocks.get(representatives[block]).key()).add(blocks.get(block));
+            }
+        }
+        return new BlockSample(
+                extent,
+                times,
+                counted,
+                represented,
+                neighboursOf(represented.keySet(), limit.neighbours()));
+    }
+
+    private static List<Integer> drawn(int[] representatives) {
+        return IntStream.range(0, representatives.length)
+                .filter(block -> representatives[block] == block)
+                .boxed()
+                .toList();
+    }
+
+    private void drawFocus(SampleLimit limit, int[] representatives) {
+        errorsByCount.stream()
+                .filter(limit.focus())
+                .limit(1)
+                .map(error -> highest(errors.tracesWith(error)))
+                .forEach(block -> representatives[block] = block);
+    }
+
+    private static int highest(double[] counts) {
+        int highest = 0;
+        for (int block = 1; block < counts.length; block++) {
+            highest = counts[block] >= counts[highest] ? block : highest;
+        }
+        return highest;
+    }
+
+    private void drawBursts(int size, int[] representatives) {
+        List<Burst> bursts = burstsAmong(representatives);
+        List<Burst> chosen = bursts.subList(0, Math.clamp(size, 0, bursts.size()));
+        // A burst that is left out joins the smallest chosen one of its error.
+        Map<CountKey, List<Integer>> smallest = new HashMap<>();
+        chosen.forEach(burst -> smallest.put(burst.error, burst.blocks));
+        for (Burst burst : bursts.subList(chosen.size(), bursts.size())) {
+            if (smallest.containsKey(burst.error)) {
+                smallest.get(burst.error).addAll(burst.blocks);
+            }
+        }
+        int spare = size - chosen.size();
+        for (Burst burst : chosen) {
+            if (burst.blocks.size() - 1 <= spare) {
+                spare -= burst.blocks.size() - 1;
+                burst.blocks.forEach(block -> representatives[block] = block);
+            } else {
+                int typical = typicalOf(burst);
+                burst.blocks.forEach(block -> representatives[block] = typical);
+            }
+        }
+    }
+
+    /**
+     * The largest burst of each error comes first, so that a nightly one cannot take all places.
+     */
+    private List<Burst> burstsAmong(int[] representatives) {
+        Map<CountKey, List<List<Integer>>> runs = new LinkedHashMap<>();
+        for (int block = 0; block < blocks.size(); block++) {
+            if (scored.errorOf(block).isEmpty() || representatives[block] >= 0) {
+                continue;
+            }
+            List<List<Integer>> own =
+                    runs.computeIfAbsent(
+                            scored.errorOf(block).orElseThrow(), _ -> new ArrayList<>());
+            if (own.isEmpty()
+                    || times.bulkOf(blocks.get(block)).lowerEndpoint()
+                                    - times.bulkOf(blocks.get(own.getLast().getLast()))
+                                            .upperEndpoint()
+                            > BURST_GAP_SECONDS) {
+                own.add(new ArrayList<>());
+            }
+            own.getLast().add(block);
+        }
+        List<Burst> bursts = new ArrayList<>();
+        runs.forEach(
+                (error, own) -> {
+                    own.sort(Comparator.comparingDouble(run -> -scoreOf(run)));
+                    for (int rank = 0; rank < own.size(); rank++) {
+                        bursts.add(new Burst(error, own.get(rank), scoreOf(own.get(rank)), rank));
+                    }
+                });
+        bursts.sort(Comparator.comparingInt(Burst::rank).thenComparingDouble(one -> -one.score));
+        return bursts;
+    }
+
+    private double scoreOf(List<Integer> run) {
+        return run.stream().mapToDouble(scored::scoreOf).sum();
+    }
+
+    /** Returns the block whose error rate is closest to that of its whole burst. */
+    private int typicalOf(Burst burst) {
+        double[] counts = errors.tracesWith(burst.error);
+        double rate =
+                burst.blocks.stream().mapToDouble(block -> counts[block]).sum()
+                        / burst.blocks.stream().mapToDouble(block -> tracesInRange[block]).sum();
+        return Collections.min(
+                burst.blocks,
+                Comparator.comparingDouble(
+                        block -> Math.abs(counts[block] / tracesInRange[block] - rate)));
+    }
+
+    private void drawByTime(int size, int[] representatives) {
+        List<Integer> rest =
+                IntStream.range(0, blocks.size())
+                        .filter(block -> representatives[block] < 0)
+                        .boxed()
+                        .toList();
+        double all = rest.stream().mapToDouble(block -> tracesInRange[block]).sum();
+        Map<Integer, List<Integer>> runs = new HashMap<>();
+        double before = 0;
+        for (int block : rest) {
+            int run = (int) Math.min(size - 1, size * (before + tracesInRange[block] / 2) / all);
+            runs.computeIfAbsent(run, _ -> new ArrayList<>()).add(block);
+            before += tracesInRange[block];
+        }
+        for (List<Integer> run : runs.values()) {
+            // A burst that did not get a place must not represent hundreds of ordinary blocks.
+            int drawn =
+                    Collections.min(
+                            run,
+                            Comparator.comparing(
+                                            (Integer block) -> scored.errorOf(block).isPresent())
+                                    .thenComparingDouble(this::drawOrderOf));
+            run.forEach(block -> representatives[block] = drawn);
+        }
+    }
+
+    /**
+     * An exponential variate from the block's id, whose rate is the block's traces (Efraimidis and
+     * Spirakis, "Weighted random sampling with a reservoir", 2006). A range that has moved on a
+     * little thus keeps most of its sample, which queriers have cached.
+     */
+    private double drawOrderOf(int block) {
+        long hash =
+                Hashing.farmHashFingerprint64()
+                        .hashString(blocks.get(block).key().toString(), StandardCharsets.UTF_8)
+                        .asLong();
+        return -Math.log(Math.scalb((double) (hash >>> 11) + 1, -53)) / tracesInRange[block];
+    }
+
+    private void drawMissingErrors(int size, int[] representatives) {
+        List<Integer> drawn = new ArrayList<>(drawn(representatives));
+        for (CountKey error : errorsByCount) {
+            if (drawn.size() >= size) {
+                return;
+            }
+            double[] counts = errors.tracesWith(error);
+            if (drawn.stream().allMatch(block -> counts[block] == 0)) {
+                int block = highest(counts);
+                representatives[block] = block;
+                drawn.add(block);
+            }
+        }
+    }
+
+    /** Returns the blocks just before and after the counted ones, in their hash ranges. */
+    private List<SourceSlice> neighboursOf(Set<Object> counted, int size) {
+        Set<Integer> neighbours = new LinkedHashSet<>();
+        for (int at = 0; at < sources.size(); at++) {
+            SourceSlice source = sources.get(at);
+            if (!counted.contains(source.key())) {
+                continue;
+            }
+            var reach = CountedRange.secondsOf(source, extent.reachSeconds());
+            for (int direction : List.of(-1, 1)) {
+                int next = at + direction;
+                while (next >= 0
+                        && next < sources.size()
+                        && !sources.get(next).hashRange().overlaps(source.hashRange())) {
+                    next += direction;
+                }
+                if (next >= 0
+                        && next < sources.size()
+                        && !counted.contains(sources.get(next).key())
+                        && reach.isConnected(CountedRange.secondsOf(sources.get(next), 0))) {
+                    neighbours.add(next);
+                }
+            }
+        }
+        return neighbours.stream().limit(size).map(sources::get).toList();
+    }
+}

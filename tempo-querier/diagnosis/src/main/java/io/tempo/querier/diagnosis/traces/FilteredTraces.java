@@ -1,0 +1,621 @@
+package io.tempo.querier.diagnosis.traces;
+
+import com.google.common.collect.Sets;
+
+import io.tempo.core.counts.CountKey.Kind;
+import io.tempo.core.counts.CountSpec;
+import io.tempo.core.counts.CountTable;
+import io.tempo.core.counts.Expansion;
+import io.tempo.core.index.facts.HashIndex;
+import io.tempo.core.index.facts.SeriesList;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.ReportNumbers;
+import io.tempo.querier.diagnosis.WeightedTrace;
+import io.tempo.querier.facts.CallCounts;
+import io.tempo.querier.facts.CountCalls;
+import io.tempo.querier.facts.CountRoutes;
+import io.tempo.querier.facts.CountSpans;
+import io.tempo.querier.facts.CountTraces;
+import io.tempo.querier.facts.ErrorCounts;
+import io.tempo.querier.facts.ListMatchingTraces;
+import io.tempo.querier.facts.StratumSizes;
+import io.tempo.querier.facts.SumStoredCounts;
+import io.tempo.querier.facts.TraceCounts;
+import io.tempo.querier.facts.join.FragmentJoin;
+import io.tempo.querier.facts.scan.KeyBloomFilter;
+import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.facts.scan.SelectedTraces;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+/**
+ * The traces that a time range and a filter select, with their counts. They are counted from the
+ * summaries of traces, errors and spans in the blocks' indexes, without reading the spans
+ * themselves. Jobs count the traces that lie wholly in one block. Those that are stored in several
+ * are joined and counted here, or {@linkplain JoinGroups in queriers}. {@link #marked} says which
+ * counts are estimates. Each kind of count is computed when it is first needed. Not thread-safe.
+ */
+public final class FilteredTraces {
+    /** The warning to show when traces were sampled before they were stored. */
+    public static final String THRESHOLDS =
+            "These traces were sampled before they were stored. Counts and shares are estimates for"
+                    + " all requests, weighted by the threshold in the trace state.";
+
+    /** The approximate number of traces that {@link #sketchOf} reads. */
+    private static final long SKETCH_TRACES = 100_000;
+
+    private final DiagnosisSession session;
+    private final DiagnosisFilter selection;
+    private final CountedRange range;
+
+    /** The time range, its steps, and whether traces, requests or errors are to be counted. */
+    private final CountSpec plan;
+
+    /** Tells which traces pass the filter; null until the filter has been tested. */
+    private SelectedTraces choice;
+
+    private boolean withErrorDetails = true;
+    private TraceCounts counts;
+    private FilteredTraces errorsOfAll;
+    private int missingErrors;
+    private CountTable operations;
+
+    private FilteredTraces(
+            DiagnosisSession session,
+            DiagnosisFilter selection,
+            CountedRange range,
+            CountSpec plan,
+            SelectedTraces choice) {
+        this.session = session;
+        this.selection = selection;
+        this.range = range;
+        this.plan = plan;
+        this.choice = choice;
+    }
+
+    /**
+     * Returns the population of a selection, to be counted in steps of {@code stepSeconds}.
+     *
+     * @param kinds which of the counts of traces, requests and errors the caller will ask for
+     */
+    public static FilteredTraces of(
+            DiagnosisSession session, DiagnosisFilter selection, long stepSeconds, Kind... kinds)
+            throws InterruptedException {
+        return of(session, selection, SampleLimit.DEFAULT, stepSeconds, kinds);
+    }
+
+    /** As the other {@code of}, with another limit on the blocks that are read of a long range. */
+    public static FilteredTraces of(
+            DiagnosisSession session,
+            DiagnosisFilter selection,
+            SampleLimit limit,
+            long stepSeconds,
+            Kind... kinds)
+            throws InterruptedException {
+        CountSpec plan = selection.plan(stepSeconds, kinds);
+        return new FilteredTraces(
+                session, selection, CountedRange.of(session, selection, limit), plan, null);
+    }
+
+    /**
+     * Returns a small sample of all traces in a time range, which shows cheaply what typical traces
+     * look like. Its counts do not represent the range.
+     */
+    public static FilteredTraces sketchOf(DiagnosisSession session, DiagnosisFilter time)
+            throws InterruptedException {
+        CountedRange range = CountedRange.sketchOf(session, time, SKETCH_TRACES);
+        return new FilteredTraces(
+                session, time.everything(), range, time.plan(time.seconds()), null);
+    }
+
+    /**
+     * Returns the population of the same filter in another time range, counted in a single step. If
+     * that range lies within this one, the work of testing the filter and of putting traces
+     * together from several blocks is reused.
+     */
+    public FilteredTraces during(long start, long end, Kind... kinds) throws InterruptedException {
+        DiagnosisFilter part = selection.during(start, end);
+        if (start < selection.startSeconds() || end > selection.endSeconds() || range.isSampled()) {
+            return of(session, part, range.sampleLimit(), part.seconds(), kinds);
+        }
+        // Jobs would otherwise read this whole range again, as the surroundings of the part.
+        TraceRange extent = choice().extent().during(start, end);
+        long reach = CountedRange.reachOf(session.queries().sources(), extent);
+        return new FilteredTraces(
+                session,
+                part,
+                range,
+                part.plan(part.seconds(), kinds),
+                choice().in(extent.reachingAtMost(reach)));
+    }
+
+    /**
+     * Returns all traces of a UI page's time range, if counting parts of it with {@link #during} is
+     * cheaper than joining the split traces of each part. That is so if the page's other requests
+     * need the same join, and it has all traces.
+     */
+    public static Optional<FilteredTraces> ofPage(DiagnosisSession session, DiagnosisFilter time)
+            throws InterruptedException {
+        if (session.tracesIn(time) > session.limits().coveringTraces()) {
+            return Optional.empty();
+        }
+        FilteredTraces page = of(session, time.everything(), time.seconds());
+        if (page.range.isSampled() || !page.range.sharesJoin()) {
+            return Optional.empty();
+        }
+        // A range that has listed its orphans by itself no longer shares its join.
+        page.range.joined();
+        return page.isExact() ? Optional.of(page) : Optional.empty();
+    }
+
+    /** Returns the population of the same time range without the filter. */
+    public FilteredTraces everything() {
+        return selection.isEverything()
+                ? this
+                : new FilteredTraces(session, selection.everything(), range, plan, null);
+    }
+
+    /**
+     * Makes this population count its errors without their messages, roots and examples, which is
+     * faster. Call it before anything is counted.
+     */
+    public void omitErrorDetails() {
+        withErrorDetails = false;
+    }
+
+    /** Returns the session that runs this population's queries. */
+    public DiagnosisSession session() {
+        return session;
+    }
+
+    /** Returns the time range and the filter that define this population. */
+    public DiagnosisFilter selection() {
+        return selection;
+    }
+
+    /** Returns the time range and the steps in which this population is counted. */
+    public CountSpec plan() {
+        return plan;
+    }
+
+    /** Returns the blocks and the recent data that hold this population's traces. */
+    public CountedRange range() {
+        return range;
+    }
+
+    /**
+     * Returns the traces that the filter selects, and tests the filter if that has not happened
+     * yet.
+     */
+    public SelectedTraces choice() throws InterruptedException {
+        if (choice == null && selection.isEverything()) {
+            choice = undecided();
+        } else if (choice == null) {
+            counts();
+        }
+        return choice;
+    }
+
+    private SelectedTraces undecided() throws InterruptedException {
+        CountedRange.Listed listed = range.listed();
+        return new SelectedTraces(
+                listed.extent().during(selection.startSeconds(), selection.endSeconds()),
+                selection.isEverything() ? "" : selection.query(),
+                listed.orphans().traces(),
+                new HashIndex(0),
+                1);
+    }
+
+    private TraceCounts counts() throws InterruptedException {
+        if (counts != null) {
+            return counts;
+        }
+        JoinedSplitTraces joined = range.joined();
+        TraceCounts all = new TraceCounts(plan, session.countBudget());
+        SelectedTraces whole = undecided();
+        SplitTraceFilter filter =
+                choice == null && !selection.isEverything()
+                        ? new SplitTraceFilter(selection, joined)
+                        : null;
+        range.ask(
+                filter == null
+                        ? new CountTraces(whole, plan, List.of(), false, withErrorDetails)
+                        : filter.countQuery(whole, plan, withErrorDetails),
+                filter != null,
+                (source, answer) -> {
+                    if (!range.isSampled()) {
+                        all.add(answer);
+                    } else if (range.weightOf(source.key()) > 0) {
+                        all.add(answer, range.sample().expansionOf(source.key(), plan));
+                    }
+                    if (filter != null) {
+                        filter.add(answer.list());
+                    }
+                    session.hold(all.memoryBytes());
+                });
+        choice = filter == null ? choice() : filter.decide(whole, session);
+        if (!plan.kinds().isEmpty()) {
+            addSplit(joined, all);
+            joined.countOthers(range, choice, plan, withErrorDetails, all::add);
+        }
+        session.keep(all.memoryBytes());
+        counts = all;
+        return all;
+    }
+
+    private void addSplit(JoinedSplitTraces joined, TraceCounts all) {
+        boolean countsAll = plan.counts(Kind.TRACE) || plan.counts(Kind.REQUEST);
+        // The join may be that of a much longer range.
+        IntStream selected =
+                IntStream.range(0, joined.size())
+                        .filter(
+                                trace ->
+                                        joined.hasErrors(trace)
+                                                || (countsAll && joined.overlaps(trace, selection)))
+                        .filter(trace -> choice.selects(joined.key(trace)));
+        if (!range.isSampled()) {
+            selected.mapToObj(joined::get).forEach(all.counter(choice, withErrorDetails)::add);
+            return;
+        }
+        // Each block is scaled differently. Counting one at a time keeps the memory bounded.
+        Map<Object, IntStream.Builder> bySource = new LinkedHashMap<>();
+        selected.forEach(
+                trace ->
+                        bySource.computeIfAbsent(
+                                        joined.get(trace).countedSource(), _ -> IntStream.builder())
+                                .add(trace));
+        bySource.forEach(
+                (source, traces) -> {
+                    if (range.weightOf(source) > 0) {
+                        TraceCounts own = new TraceCounts(plan, session.countBudget());
+                        traces.build()
+                                .mapToObj(joined::get)
+                                .forEach(own.counter(choice, withErrorDetails)::add);
+                        all.add(own, range.sample().expansionOf(source, plan));
+                    }
+                });
+    }
+
+    /** Returns whether all traces of the range were read, and the filter was tested on each. */
+    public boolean isExact() throws InterruptedException {
+        return !range.isSampled() && choice().weightOfSplit() == 1;
+    }
+
+    /** Returns the counts that pages show, each of which says whether it is an estimate. */
+    public MarkedCounts marked() {
+        return new MarkedCounts(this);
+    }
+
+    int repeats() throws InterruptedException {
+        return range.listed().orphans().repeats();
+    }
+
+    /** Returns the counts of traces and requests. */
+    public CountTable countTable() throws InterruptedException {
+        return counts().countTable();
+    }
+
+    /**
+     * Returns the number of traces for each first error or root operation, from which sampling
+     * rates are computed.
+     */
+    public StratumSizes strata() throws InterruptedException {
+        return counts().strata();
+    }
+
+    /**
+     * Returns whether a trace without a root may be the rest of a request that began before the
+     * range.
+     */
+    boolean mayLackRoots() throws InterruptedException {
+        return counts().hasConsumersWithoutRoot() && !range.hasFullReach();
+    }
+
+    /**
+     * Returns the error counts. Without a filter, all errors are counted, even if the range is so
+     * large that only a sample of the other traces is read. If blocks are sampled, their errors are
+     * scaled to the counts that indexes have for all blocks.
+     */
+    public ErrorCounts errors() throws InterruptedException {
+        return ofErrors().counts().errors();
+    }
+
+    FilteredTraces ofErrors() throws InterruptedException {
+        if (range.isSampled() && selection.isEverything()) {
+            if (errorsOfAll == null) {
+                // Without details, errors are only compared with the sampled traces.
+                errorsOfAll =
+                        withErrorDetails
+                                ? new FilteredTraces(
+                                        session,
+                                        selection,
+                                        range.ofErrors(),
+                                        plan.of(Kind.ERROR),
+                                        null)
+                                : this;
+                missingErrors = errorsOfAll.range.isSampled() ? errorsOfAll.calibrateErrors() : 0;
+            }
+            return errorsOfAll;
+        }
+        // Joining comes first, since a range that has listed its orphans no longer shares its join.
+        range.joined();
+        if (isExact() || !selection.isEverything() || choice.extent().onlyErrors()) {
+            counts();
+            return this;
+        }
+        if (errorsOfAll == null) {
+            errorsOfAll =
+                    new FilteredTraces(
+                            session, selection, range.ofErrors(), plan.of(Kind.ERROR), null);
+            errorsOfAll.withErrorDetails = withErrorDetails;
+            // The first counts get the larger budget, and the sample needs only frequent errors.
+            errorsOfAll.counts().errors().correctBy(counts().errors());
+        }
+        return errorsOfAll;
+    }
+
+    /**
+     * Scales the errors of a sample of blocks to the precomputed counts of all blocks, and returns
+     * the number of different errors that no sampled block has.
+     */
+    private int calibrateErrors() throws InterruptedException {
+        CountSpec ofErrors = plan.of(Kind.ERROR);
+        CountTable inSample = new CountTable(ofErrors);
+        session.queries()
+                .ask(
+                        new SumStoredCounts(ofErrors),
+                        range.sample().counted(),
+                        (source, answer) ->
+                                inSample.add(
+                                        answer.countTable(),
+                                        new Expansion(range.weightOf(source.key()), Map.of())));
+        CountTable inAll = sums(ofErrors);
+        counts().errors().calibrate(inSample, inAll);
+        return Sets.difference(inAll.tallies().keySet(), inSample.tallies().keySet()).size();
+    }
+
+    /**
+     * Adds up the precomputed counts of all traces, ignoring the filter; see {@link
+     * DiagnosisSession#sums}.
+     */
+    public CountTable sums(CountSpec of) throws InterruptedException {
+        return range.isSampled() ? session.storedSums().summedCounts(of) : session.sums(of);
+    }
+
+    /**
+     * Returns whether the operation has errors in traces whose outcome is only a guess, because
+     * they are stored in several blocks and their spans were not read.
+     */
+    boolean isUnsureOf(Operation operation) throws InterruptedException {
+        return ofErrors().counts().isUnsureOf(operation.service(), operation.name());
+    }
+
+    /**
+     * Returns the span counts by operation. Without a filter, these are the precomputed counts that
+     * blocks have stored.
+     */
+    public CountTable operations() throws InterruptedException {
+        if (operations == null && selection.isEverything()) {
+            operations = sums(plan.of(Kind.ENTRY, Kind.INNER));
+        } else if (operations == null) {
+            countSpans(true, false, KeyBloomFilter.NONE);
+        }
+        return operations;
+    }
+
+    /** Counts the traces that lie in one block, which is a lower bound that needs no join. */
+    public double unsplitTraces() throws InterruptedException {
+        TraceCounts whole = new TraceCounts(plan.of(Kind.TRACE), session.countBudget());
+        range.ask(
+                new CountTraces(choice(), plan.of(Kind.TRACE), List.of(), false, false),
+                false,
+                (_, answer) -> whole.add(answer));
+        return whole.strata().traces();
+    }
+
+    /**
+     * Returns the time series of the population's routes, in steps of {@code stepSeconds}. If
+     * blocks are sampled, they have only the requests in these blocks.
+     */
+    public SeriesList routes(int stepSeconds) throws InterruptedException {
+        return routes(stepSeconds, choice().extent());
+    }
+
+    /**
+     * As the other {@code routes}, estimated from the traces of {@code sample}, which is the extent
+     * of {@link #choice} with a smaller share.
+     */
+    public SeriesList routes(int stepSeconds, ReadWindow sample) throws InterruptedException {
+        SeriesList routes = session.newSeriesList(stepSeconds);
+        range.ask(
+                new CountRoutes(choice().in(sample), stepSeconds),
+                false,
+                (_, answer) -> {
+                    routes.add(answer.routes());
+                    session.holdJoin(routes.memoryBytes());
+                });
+        session.keepJoin(routes.memoryBytes());
+        return routes;
+    }
+
+    /** Counts the calls between the population's services, and the requests to each service. */
+    public CallCounts calls() throws InterruptedException {
+        CallCounts calls =
+                countSpans(
+                        operations == null && !selection.isEverything(), true, KeyBloomFilter.NONE);
+        // Split traces with Zipkin's shared span ids need all their spans.
+        KeyBloomFilter withSharedIds = calls.sharedIdTraces();
+        return withSharedIds.isEmpty() ? calls : countSpans(false, true, withSharedIds);
+    }
+
+    private CallCounts countSpans(
+            boolean withOperations, boolean withCalls, KeyBloomFilter withSharedIds)
+            throws InterruptedException {
+        CountSpec kinds = withOperations ? plan.of(Kind.ENTRY, Kind.INNER) : plan.of();
+        SelectedTraces chosen = choice();
+        KeyBloomFilter parents =
+                withCalls ? range.listed().orphans().parents() : KeyBloomFilter.NONE;
+        CountTable spans = new CountTable(kinds, session.countBudget());
+        CallCounts calls = new CallCounts(session.countBudget());
+        CountSpans query = new CountSpans(chosen, kinds, withCalls, parents, withSharedIds);
+        if (range.isJoinedInQueriers() && !parents.isEmpty()) {
+            range.join(
+                    chosen.extent(),
+                    orphans -> Optional.of(new CountCalls(orphans.narrow(query))),
+                    (_, result) -> {
+                        spans.add(result.spans());
+                        calls.add(result.calls(), 1);
+                        session.hold(spans.memoryBytes() + calls.memoryBytes());
+                    });
+        } else {
+            countSpansHere(query, spans, calls);
+        }
+        session.keep(spans.memoryBytes() + calls.memoryBytes());
+        operations = withOperations ? spans : operations;
+        return calls;
+    }
+
+    private void countSpansHere(CountSpans query, CountTable spans, CallCounts calls)
+            throws InterruptedException {
+        List<FragmentJoin.SourceRows> boundarySpans = new ArrayList<>();
+        long[] boundarySpanBytes = {0};
+        range.ask(
+                query,
+                !query.parents().isEmpty(),
+                (source, answer) -> {
+                    double weight = range.weightOf(source.key());
+                    if (!range.isSampled()) {
+                        spans.add(answer.countTable());
+                    } else if (weight > 0) {
+                        spans.add(
+                                answer.countTable(),
+                                range.sample().expansionOf(source.key(), query.plan()));
+                    }
+                    calls.add(answer.calls(), weight);
+                    boundarySpans.add(JoinedSplitTraces.sourceOf(source, answer.fragments()));
+                    session.holdJoin(boundarySpanBytes[0] += 2 * answer.fragments().memoryBytes());
+                    session.hold(spans.memoryBytes() + calls.memoryBytes());
+                });
+        calls.addLinks(
+                new FragmentJoin(boundarySpans),
+                query.plan(),
+                source -> query.choice().weightOfSplit() * range.weightOf(source));
+    }
+
+    /** Returns whether any of the traces counted so far was sampled before it was stored. */
+    private boolean isWeighted() throws InterruptedException {
+        boolean ofSpans =
+                operations != null
+                        && hasThresholds(
+                                operations,
+                                selection.isEverything() ? 1 : choice().weightOfSplit());
+        return ofSpans
+                || (counts != null
+                        && (hasThresholds(counts.countTable(), choice.weightOfSplit())
+                                || (isExact() && counts.errors().isWeighted())));
+    }
+
+    /**
+     * Returns whether any of the counted traces was sampled by an SDK or a collector before it was
+     * stored. {@code read} is the weight that every count has anyway, such as 5 if the diagnosis
+     * reads only a fifth of the stored traces. Any higher weight must come from earlier sampling.
+     */
+    static boolean hasThresholds(CountTable countTable, double read) {
+        return countTable.tallies().keySet().stream()
+                .anyMatch(one -> one.adjustedCount() > 1.001 * read);
+    }
+
+    /**
+     * Runs a search on a sample of up to {@code traces} traces that have spans of a service. {@code
+     * service} is the service's full name.
+     */
+    public List<TraceMatch> searchAmongThoseOf(String service, DiagnosisFilter search, int traces)
+            throws InterruptedException {
+        LongStream hash = LongStream.of(ListMatchingTraces.hashOf(service, ""));
+        return new AttributeSampler(this)
+                .pick(ListMatchingTraces.Test.SERVICE, hash, traces).search(search, 1).stream()
+                        .map(WeightedTrace::trace)
+                        .toList();
+    }
+
+    /**
+     * Returns whether the time range has at most 200,000 traces. An ordinary search is then cheap
+     * enough, even though it must put together each trace that is stored in several blocks.
+     */
+    public boolean isSmall() {
+        return range.isSmall();
+    }
+
+    /**
+     * Returns the warnings for the user: which data could not be read so far, and why figures are
+     * estimates.
+     */
+    public List<String> warnings() throws InterruptedException {
+        List<String> warnings = new ArrayList<>(session.unreadable());
+        if (range.isSampled()) {
+            warnings.add(sampleWarning());
+        } else if (choice().extent().share() < 1) {
+            warnings.add(
+                    "The time range has too many traces to read them all. Figures that are marked"
+                            + " are estimated from %s of them, and rare ones may be missing."
+                                    .formatted(ReportNumbers.percent(choice.extent().share()))
+                            + " Choose a shorter time to see all.");
+        }
+        if (choice != null && choice.splitWeight() > 1) {
+            warnings.add(
+                    "The query relates spans, and was tested on only %s of the traces that are stored"
+                                    .formatted(ReportNumbers.percent(1 / choice.splitWeight()))
+                            + " in several blocks. The figures are estimates, and rare errors may"
+                            + " be missing. Choose a shorter time to see all.");
+        }
+        if (missingErrors > 0 && withErrorDetails) {
+            warnings.add(
+                    "No sampled block has %s, which the list leaves out. Choose a shorter time to see all."
+                            .formatted(ReportNumbers.count(missingErrors, "rare error")));
+        }
+        TraceCounts withErrors =
+                counts != null || errorsOfAll == null ? counts : errorsOfAll.counts;
+        if (withErrorDetails && withErrors != null && withErrors.errors().isCut()) {
+            warnings.add(
+                    "There are thousands of different errors, so rare ones are counted together."
+                            + " Counts that are marked may be too low, and a group of their size"
+                            + " may be missing. Choose a shorter time or one service to see more.");
+        }
+        Optional<String> duplicates = session.queries().duplicatesWarning(selection.nanos());
+        if (duplicates.isPresent()) {
+            warnings.add(duplicates.get());
+        } else if (!range.isSampled() && repeats() > 0) {
+            warnings.add(
+                    "Some spans of this time were sent twice, or their traces have several roots (%s). They may count twice until their blocks are compacted."
+                            .formatted(ReportNumbers.count(repeats(), "case")));
+        }
+        if (isWeighted()) {
+            warnings.add(THRESHOLDS);
+        }
+        return warnings;
+    }
+
+    private String sampleWarning() {
+        BlockSample sample =
+                (errorsOfAll != null && errorsOfAll.range.isSampled() ? errorsOfAll.range : range)
+                        .sample();
+        return "The time range has too many traces to read them all. Figures that are marked are"
+                + " estimated from %d of %d blocks, in part if they are large, including those with bursts of errors%s."
+                        .formatted(
+                                sample.counted().size(),
+                                sample.representedCount(),
+                                selection.isEverything()
+                                        ? ", and from precomputed counts, which do not join split"
+                                                + " traces"
+                                        : "")
+                + " Choose a shorter time to see all.";
+    }
+}

@@ -1,0 +1,113 @@
+package io.tempo.querier.diagnosis.traces;
+
+import io.tempo.core.cause.ErrorKey;
+import io.tempo.core.cause.Outcome;
+import io.tempo.core.counts.CountHistogram;
+import io.tempo.core.counts.CountKey;
+import io.tempo.core.counts.CountKey.Kind;
+import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.facts.Count;
+import io.tempo.querier.facts.ErrorTally;
+
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * The counts of a {@link FilteredTraces} that pages show. This is the one place that decides which
+ * of them are estimates: a page only asks {@link Count#isEstimate}. Sampling, duplicate spans,
+ * guessed outcomes of split traces and folded errors each affect different counts. Not thread-safe.
+ */
+public final class MarkedCounts {
+    private final FilteredTraces population;
+
+    /**
+     * The requests of a population.
+     *
+     * @param strata the requests by outcome, time step and duration
+     * @param inCells the total again, marked if any cell of {@code strata} is an estimate
+     */
+    public record Requests(
+            Map<CountKey, CountHistogram> strata,
+            Count total,
+            Count inCells,
+            Count failed,
+            Count withErrors) {}
+
+    MarkedCounts(FilteredTraces population) {
+        this.population = population;
+    }
+
+    /** Returns the requests. The population must count requests and errors. */
+    public Requests requests() throws InterruptedException {
+        Map<CountKey, CountHistogram> strata =
+                new HashMap<>(population.countTable().of(Kind.REQUEST));
+        if (!population.isExact() && population.selection().isEverything()) {
+            // Blocks store counts of their root spans, so only the requests without a root are
+            // estimated from the sample.
+            strata.keySet().removeIf(stratum -> (stratum.variant() & CountKey.ROOTLESS) == 0);
+            strata.putAll(population.sums(population.plan().of(Kind.REQUEST)).tallies());
+        }
+        Count total = spans(sum(strata, _ -> true)).markedIf(population.mayLackRoots());
+        boolean hasGuesses =
+                strata.keySet().stream().anyMatch(one -> (one.variant() & CountKey.UNSURE) != 0);
+        // Of a long range, the counts of requests are better than any sample of errors.
+        boolean isSampled = population.range().isSampled();
+        return new Requests(
+                strata,
+                total,
+                total.markedIf(hasGuesses),
+                isSampled
+                        ? sum(strata, Outcome.FAILED::equals).marked()
+                        : requestsWithErrors(Outcome.FAILED::equals),
+                isSampled
+                        ? sum(strata, outcome -> outcome != Outcome.NO_ERRORS).marked()
+                        : requestsWithErrors(outcome -> outcome != Outcome.BACKGROUND));
+    }
+
+    private Count sum(Map<CountKey, CountHistogram> strata, Predicate<Outcome> wanted) {
+        boolean isScaled = population.range().isSampled() && !population.selection().isEverything();
+        Count sum = Count.NONE;
+        for (Map.Entry<CountKey, CountHistogram> one : strata.entrySet()) {
+            double weight = one.getKey().adjustedCount();
+            if (wanted.test(one.getKey().outcome())) {
+                double requests = weight * (double) one.getValue().count();
+                sum = sum.plus(Count.of(requests, weight == 1 && !isScaled));
+            }
+        }
+        return sum;
+    }
+
+    /** Returns the requests with errors whose outcome is one of the wanted ones. */
+    public Count requestsWithErrors(Predicate<Outcome> wanted) throws InterruptedException {
+        return population
+                .errors()
+                .requests(wanted)
+                .markedIf(!isCertain(population) && !isCertain(population.ofErrors()));
+    }
+
+    /**
+     * Returns the requests that have one error.
+     *
+     * @param operations the operations in which the error began
+     */
+    public Count requestsWith(ErrorKey key, ErrorTally error, Collection<Operation> operations)
+            throws InterruptedException {
+        boolean isDoubtful = population.errors().isFolded(key) || !isCertain(population.ofErrors());
+        for (Operation operation : operations) {
+            isDoubtful |= population.isUnsureOf(operation);
+        }
+        return error.requests().markedIf(isDoubtful);
+    }
+
+    /** Returns a sum of the population's spans or calls, with its mark. */
+    public Count spans(Count sum) throws InterruptedException {
+        return sum.markedIf(!isCertain(population));
+    }
+
+    /** Returns whether all traces were read, and no duplicate spans were detected. */
+    private static boolean isCertain(FilteredTraces traces) throws InterruptedException {
+        return traces.isExact() && traces.repeats() == 0;
+    }
+}

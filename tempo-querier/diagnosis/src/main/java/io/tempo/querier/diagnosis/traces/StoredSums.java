@@ -1,0 +1,148 @@
+package io.tempo.querier.diagnosis.traces;
+
+import com.google.common.collect.Sets;
+
+import io.tempo.core.counts.CountKey.Kind;
+import io.tempo.core.counts.CountSpec;
+import io.tempo.core.counts.CountTable;
+import io.tempo.core.index.facts.RouteSeries;
+import io.tempo.core.index.facts.SeriesList;
+import io.tempo.core.index.facts.SummedFacts;
+import io.tempo.querier.facts.CountRoutes;
+import io.tempo.querier.facts.FactQuery;
+import io.tempo.querier.facts.FactResult;
+import io.tempo.querier.facts.SumStoredCounts;
+import io.tempo.querier.facts.scan.KeyBloomFilter;
+import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.facts.scan.SelectedTraces;
+import io.tempo.querier.frontend.DiagnosisQueries;
+import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.job.SumsQuery;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * Adds up the counts and route series that indexes have precomputed for all traces. Day files have
+ * the sums of many blocks. Any other block is asked by a job, for all its time and in the steps of
+ * a day file. The result is then the same, and the result cache can serve every time range. A trace
+ * that is stored in several blocks counts in each. Not thread-safe.
+ */
+final class StoredSums {
+    private static final ReadWindow ALL_TIMES = ReadWindow.of(0, CountSpec.MAX_SECOND);
+
+    private final DiagnosisSession session;
+    private final DiagnosisQueries queries;
+
+    StoredSums(DiagnosisSession session) {
+        this.session = session;
+        this.queries = session.queries();
+    }
+
+    /** Returns the counts of a plan to the second, with a job for each block. */
+    CountTable exactCounts(CountSpec plan) throws InterruptedException {
+        CountTable all = new CountTable(plan, session.countBudget());
+        addExactly(plan, all);
+        session.keep(all.memoryBytes());
+        return all;
+    }
+
+    /**
+     * Returns the counts of a plan from day files. The totals are those of {@link #exactCounts},
+     * but a count can be in a step that is too early by less than a day file's step.
+     */
+    CountTable summedCounts(CountSpec plan) throws InterruptedException {
+        CountTable all = new CountTable(plan, session.countBudget());
+        for (CountSpec stored : List.of(SummedFacts.REQUEST_PLAN, SummedFacts.SPAN_PLAN)) {
+            if (!Collections.disjoint(stored.kinds(), plan.kinds())) {
+                addSummed(stored, all);
+            }
+        }
+        session.keep(all.memoryBytes());
+        return all;
+    }
+
+    private void addSummed(CountSpec stored, CountTable all) throws InterruptedException {
+        long step = stored.stepSeconds();
+        long start = all.plan().startSecond();
+        long end = all.plan().endSecond() + 1;
+        long from = Math.min(end, Math.ceilDiv(start, step) * step);
+        long to = Math.max(from, end / step * step);
+        if (from < to) {
+            List<SourceSlice> rest =
+                    queries.readSums(
+                            new SumsQuery.Counts(stored, all.plan(), from, to),
+                            sourcesIn(ReadWindow.of(from, to - 1)),
+                            (sum, _) -> {
+                                all.add(sum.table());
+                                session.hold(all.memoryBytes());
+                            });
+            ask(
+                    rest,
+                    new SumStoredCounts(stored),
+                    new SumStoredCounts(new CountSpec(from, to - 1, step, stored.kinds())),
+                    (_, answer) -> {
+                        all.add(answer.countTable(), from, to);
+                        session.hold(all.memoryBytes());
+                    });
+        }
+        // The range begins and ends within a stored step.
+        Set<Kind> kinds = Sets.intersection(stored.kinds(), all.plan().kinds());
+        if (start < from) {
+            addExactly(new CountSpec(start, from - 1, 1, kinds), all);
+        }
+        if (to < end) {
+            addExactly(new CountSpec(to, end - 1, 1, kinds), all);
+        }
+    }
+
+    private void addExactly(CountSpec plan, CountTable all) throws InterruptedException {
+        SumStoredCounts query = new SumStoredCounts(plan);
+        queries.ask(
+                query,
+                sourcesIn(query.extent()),
+                (_, answer) -> {
+                    all.add(answer.countTable());
+                    session.hold(all.memoryBytes());
+                });
+    }
+
+    /** Returns the series of all routes in the steps that overlap a time range. */
+    SeriesList routes(ReadWindow time, int stepSeconds) throws InterruptedException {
+        SeriesList routes = session.newSeriesList(stepSeconds);
+        long from = time.startSecond() / stepSeconds * stepSeconds;
+        long to = (time.endSecond() / stepSeconds + 1) * stepSeconds;
+        SumsQuery.Routes query = new SumsQuery.Routes(stepSeconds, from, to, routes.maxCells());
+        Consumer<RouteSeries> add =
+                series -> {
+                    routes.add(series);
+                    session.holdJoin(routes.memoryBytes());
+                };
+        List<SourceSlice> rest =
+                queries.readSums(query, sourcesIn(time), (sum, _) -> add.accept(sum));
+        ask(
+                rest,
+                new CountRoutes(SelectedTraces.ofAll(ALL_TIMES, KeyBloomFilter.NONE), stepSeconds),
+                new CountRoutes(SelectedTraces.ofAll(time, KeyBloomFilter.NONE), stepSeconds),
+                (_, answer) -> add.accept(query.cut(answer.routes())));
+        session.keepJoin(routes.memoryBytes());
+        return routes;
+    }
+
+    private List<SourceSlice> sourcesIn(ReadWindow time) throws InterruptedException {
+        return CountedRange.near(queries.sources(), time, 0);
+    }
+
+    /** Spans in memory are asked only for the wanted time, since they may have no rows yet. */
+    private void ask(
+            List<SourceSlice> sources,
+            FactQuery ofBlocks,
+            FactQuery ofOthers,
+            BiConsumer<SourceSlice, FactResult> answers)
+            throws InterruptedException {
+        queries.ask(source -> CountedRange.isBlock(source) ? ofBlocks : ofOthers, sources, answers);
+    }
+}

@@ -1,0 +1,271 @@
+package io.tempo.querier.diagnosis;
+
+import com.google.common.primitives.Longs;
+import com.google.protobuf.ByteString;
+
+import io.opentelemetry.proto.common.v1.KeyValue;
+import io.opentelemetry.proto.trace.v1.ResourceSpans;
+import io.opentelemetry.proto.trace.v1.Span;
+import io.opentelemetry.proto.trace.v1.Span.SpanKind;
+import io.opentelemetry.proto.trace.v1.Status;
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.querier.diagnosis.changes.ChangeReport;
+import io.tempo.querier.diagnosis.changes.Changes;
+import io.tempo.querier.diagnosis.map.MapBuilder;
+import io.tempo.querier.diagnosis.map.ServiceMap;
+import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.frontend.IndexKit;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.TraceColumns;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Random;
+import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+
+/** Traces that a test describes, in blocks behind a query-frontend. */
+public final class SpanSource {
+
+    /** In seconds. */
+    public static final long PRESENT = 100_000;
+
+    private static final String VERSION = "service.version";
+    private static final String ENVIRONMENT = "deployment.environment.name";
+    private static final long SECOND = 1_000_000_000;
+
+    private final TracesData.Builder spans = TracesData.newBuilder();
+    private long ids;
+    private Random randomIds;
+    private IndexKit kit;
+    private long answerBytes = 1 << 30;
+    private Consumer<Job> jobListener;
+    private DiagnosisSession.Limits limits = DiagnosisSession.Limits.DEFAULT;
+
+    /** The block of each span, by any number; null for one block without an index. */
+    private ToLongFunction<ResourceSpans> blockOf;
+
+    /**
+     * A span whose children run one after the other, after its self time. A service may be written
+     * as namespace/name.
+     */
+    public record Call(
+            String service,
+            String name,
+            SpanKind kind,
+            double selfMillis,
+            String error,
+            List<Call> children,
+            Consumer<Span.Builder> change) {
+
+        public static Call server(String service, double selfMillis, Call... children) {
+            return new Call(
+                    service,
+                    "serve",
+                    SpanKind.SPAN_KIND_SERVER,
+                    selfMillis,
+                    "",
+                    List.of(children),
+                    _ -> {});
+        }
+
+        public static Call client(String service, double selfMillis, Call... server) {
+            return new Call(
+                    service,
+                    "GET",
+                    SpanKind.SPAN_KIND_CLIENT,
+                    selfMillis,
+                    "",
+                    List.of(server),
+                    _ -> {});
+        }
+
+        public Call named(String other) {
+            return new Call(service, other, kind, selfMillis, error, children, change);
+        }
+
+        public Call failing(String message) {
+            return new Call(service, name, kind, selfMillis, message, children, change);
+        }
+
+        /** With a change of the finished span, which does not move other spans. */
+        public Call with(Consumer<Span.Builder> more) {
+            return new Call(service, name, kind, selfMillis, error, children, change.andThen(more));
+        }
+
+        public Call with(String key, String value) {
+            return with(
+                    span ->
+                            span.addAttributesBuilder()
+                                    .setKey(key)
+                                    .getValueBuilder()
+                                    .setStringValue(value));
+        }
+
+        /** Of a version of its service. */
+        public Call inVersion(String version) {
+            return with(VERSION, version);
+        }
+
+        public Call inEnvironment(String environment) {
+            return with(ENVIRONMENT, environment);
+        }
+
+        public Call ok() {
+            return with("http.status_code", "200");
+        }
+
+        /** As one of eight that a sampler has kept. */
+        public Call sampled() {
+            return with(span -> span.setTraceState("ot=th:e"));
+        }
+    }
+
+    /** Adds traces that are spread evenly over the minute from a second on. */
+    public SpanSource add(long second, int count, Call root) {
+        kit = null;
+        for (int i = 0; i < count; i++) {
+            add(
+                    root,
+                    id(randomIds == null ? 0 : randomIds.nextLong()).concat(id(++ids)),
+                    ByteString.EMPTY,
+                    second * SECOND + i * 60L * SECOND / count);
+        }
+        return this;
+    }
+
+    private long add(Call call, ByteString trace, ByteString parent, long start) {
+        ByteString id = id(++ids);
+        long end = start + (long) (call.selfMillis() * 1e6);
+        for (Call child : call.children()) {
+            end = add(child, trace, id, end);
+        }
+        ResourceSpans.Builder resource = spans.addResourceSpansBuilder();
+        KeyValue.Builder service = resource.getResourceBuilder().addAttributesBuilder();
+        int slash = call.service().indexOf('/');
+        service.setKey("service.name")
+                .getValueBuilder()
+                .setStringValue(call.service().substring(slash + 1));
+        if (slash > 0) {
+            resource.getResourceBuilder()
+                    .addAttributesBuilder()
+                    .setKey("service.namespace")
+                    .getValueBuilder()
+                    .setStringValue(call.service().substring(0, slash));
+        }
+        Span.Builder span = resource.addScopeSpansBuilder().addSpansBuilder();
+        span.setTraceId(trace).setSpanId(id).setParentSpanId(parent);
+        span.setName(call.name()).setKind(call.kind());
+        span.setStartTimeUnixNano(start).setEndTimeUnixNano(end);
+        if (!call.error().isEmpty()) {
+            span.getStatusBuilder()
+                    .setCode(Status.StatusCode.STATUS_CODE_ERROR)
+                    .setMessage(call.error());
+        }
+        call.change().accept(span);
+        span.getAttributesList().stream()
+                .filter(one -> one.getKey().equals(VERSION) || one.getKey().equals(ENVIRONMENT))
+                .forEach(resource.getResourceBuilder()::addAttributes);
+        return end;
+    }
+
+    private static ByteString id(long number) {
+        return ByteString.copyFrom(Longs.toByteArray(number));
+    }
+
+    /** Stores the spans in several blocks with indexes. */
+    public SpanSource inBlocks(ToLongFunction<ResourceSpans> numbers) {
+        blockOf = numbers;
+        kit = null;
+        return this;
+    }
+
+    /** Gives random ids to the traces that are added from now on. */
+    SpanSource withRandomIds(Random random) {
+        randomIds = random;
+        return this;
+    }
+
+    /** Makes the diagnosis estimate sooner than it does in a server. */
+    public SpanSource within(DiagnosisSession.Limits other) {
+        limits = other;
+        return this;
+    }
+
+    /** Limits the memory of one query. */
+    SpanSource withAnswerBytes(long bytes) {
+        answerBytes = bytes;
+        return this;
+    }
+
+    /** Passes each job of the following questions to a listener, on any thread. */
+    SpanSource onJob(Consumer<Job> listener) {
+        jobListener = listener;
+        return this;
+    }
+
+    /** A question to the traces. */
+    public interface Question<T> {
+        T of(DiagnosisSession session) throws InterruptedException;
+    }
+
+    public <T> T ask(Question<T> question) throws IOException, InterruptedException {
+        return ask(Instant.ofEpochSecond(PRESENT), question);
+    }
+
+    public <T> T ask(Instant now, Question<T> question) throws IOException, InterruptedException {
+        if (kit == null) {
+            kit = new IndexKit();
+            for (List<ResourceSpans> block :
+                    spans.getResourceSpansList().stream()
+                            .collect(
+                                    Collectors.groupingBy(
+                                            one -> blockOf == null ? 0 : blockOf.applyAsLong(one)))
+                            .values()) {
+                kit.write(
+                        TraceColumns.of(
+                                TracesData.newBuilder().addAllResourceSpans(block).build()));
+            }
+            if (blockOf != null) {
+                kit.indexAll();
+            }
+        }
+
+        if (jobListener != null) {
+            kit.onJob(jobListener);
+        }
+        return kit.diagnose(
+                answerBytes,
+                queries -> question.of(new DiagnosisSession(queries, now, limits, false)));
+    }
+
+    /** How many traces a query finds in the first minutes of the tests. */
+    public int count(String query) {
+        try {
+            return ask(session -> session.search(DiagnosisFilter.of(query, 1000, 1100), 99)).size();
+        } catch (IOException | InterruptedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    ServiceMap map(DiagnosisFilter selection) throws IOException, InterruptedException {
+        return ask(
+                traces -> {
+                    MapBuilder map = new MapBuilder(traces, selection);
+                    map.addCalls(traces.now());
+                    map.addLinks();
+                    return map.build();
+                });
+    }
+
+    public static ChangeReport changes(
+            DiagnosisSession session,
+            DiagnosisFilter current,
+            DiagnosisFilter baseline,
+            boolean withAttributes)
+            throws InterruptedException {
+        return Changes.between(session, current, baseline).report(withAttributes, false);
+    }
+}

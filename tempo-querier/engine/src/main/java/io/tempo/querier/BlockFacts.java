@@ -1,0 +1,264 @@
+package io.tempo.querier;
+
+import io.tempo.core.block.BlockReader;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.counts.CountTable;
+import io.tempo.core.index.facts.FactSums;
+import io.tempo.core.index.facts.FactsPart;
+import io.tempo.core.index.facts.RouteCounter;
+import io.tempo.core.index.facts.RouteSeries;
+import io.tempo.core.index.facts.RowGroupFacts;
+import io.tempo.core.index.facts.SeriesList;
+import io.tempo.core.index.facts.SpanFacts;
+import io.tempo.core.index.facts.StoredFacts;
+import io.tempo.core.index.facts.TableFacts;
+import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.memory.MemoryCategory;
+import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.recent.SegmentSlice;
+import io.tempo.querier.facts.scan.FactSource;
+
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
+
+/**
+ * The rows of a row group of a block: from its index, or else made from the block. They stay in the
+ * cache of the block's columns, as do the traces that filters find.
+ */
+final class BlockFacts implements FactSource {
+    /** A page of rows takes about so many times its stored bytes in memory. */
+    private static final int EXPANSION = 3;
+
+    private final BlockReader block;
+    private final int rowGroup;
+    private final BlockIndexReader index;
+    private final FactRun.Context context;
+    private final JobResources job;
+    private final long firstRow;
+    private RowGroupFacts rows;
+
+    BlockFacts(BlockReader block, int rowGroup, BlockIndexReader index, FactRun.Context context) {
+        this.block = block;
+        this.rowGroup = rowGroup;
+        this.index = index;
+        this.context = context;
+        this.job = context.job();
+        this.firstRow = IntStream.range(0, rowGroup).mapToLong(block::rows).sum();
+    }
+
+    /** The index, if it has rows. */
+    private Optional<IndexFile> indexed() {
+        return index.read(job, 0, file -> Optional.of(file).filter(FactsPart::isIn));
+    }
+
+    /** Something that follows from the row group; it is computed once for all jobs. */
+    private <T, E extends Exception> T cached(
+            Object what, Class<T> type, SharedWork.Work<T, E> compute, ToLongFunction<T> bytes)
+            throws E {
+        Object key = List.of(rowGroup, what);
+        ColumnCache.Kind kind =
+                type == CountTable.class || type == RouteSeries.class
+                        ? ColumnCache.Kind.CENSUS
+                        : ColumnCache.Kind.TRACE_ROWS;
+        return SharedWork.inTurn(
+                List.of(block.meta().identity(), key),
+                job,
+                () -> {
+                    T value = block.file().kept(kind, key, type);
+                    if (value == null && (value = compute.run()) != null) {
+                        block.file().keep(kind, key, value, bytes.applyAsLong(value));
+                    }
+                    return value;
+                });
+    }
+
+    private RowGroupFacts rows() {
+        if (rows == null) {
+            rows = indexed().<RowGroupFacts>flatMap(this::stored).orElseGet(this::made);
+            job.beforeDecode(rows.memoryBytes());
+            context.stats().add(rows.traces().size(), 0, 0);
+        }
+        return rows;
+    }
+
+    /** Empty if the index is damaged. An index that was made again has its pages elsewhere. */
+    private Optional<StoredFacts> stored(IndexFile file) {
+        StoredFacts.Head head =
+                cached(
+                        List.of(StoredFacts.class, file.size()),
+                        StoredFacts.Head.class,
+                        () -> read(FactsPart.headBytes(file, rowGroup), FactsPart::head),
+                        StoredFacts.Head::memoryBytes);
+        return Optional.ofNullable(head)
+                .map(known -> new StoredFacts(known, file, block.file().isRemote()));
+    }
+
+    /** Reads one page of an index for a row group. */
+    @FunctionalInterface
+    private interface PageRead<T> {
+        T from(IndexFile file, int rowGroup) throws IOException;
+    }
+
+    /** Null if the index cannot be read. */
+    private <T> T read(long bytes, PageRead<T> page) {
+        context.did("read rows from the index");
+        context.stats().add(0, 0, bytes);
+        return index.read(job, EXPANSION * bytes, file -> Optional.of(page.from(file, rowGroup)))
+                .orElse(null);
+    }
+
+    private TableFacts made() {
+        return cached(
+                TableFacts.class,
+                TableFacts.class,
+                () -> {
+                    TraceTable table = block.table(rowGroup, job);
+                    job.begin(MemoryCategory.SCAN, table.memoryBytes(false));
+                    TableFacts made = TableFacts.of(table);
+                    context.did("made rows: the block has no index with them");
+                    context.stats().add(0, table.spanCount(), table.bytesRead());
+                    releaseColumns();
+                    return made;
+                },
+                TableFacts::memoryBytes);
+    }
+
+    private void releaseColumns() {
+        job.end();
+        job.begin(MemoryCategory.SCAN, rows == null ? 0 : rows.memoryBytes());
+    }
+
+    @Override
+    public TraceFacts traces() {
+        return rows().traces();
+    }
+
+    @Override
+    public TraceFacts withErrors() {
+        TraceFacts stored =
+                indexed().isEmpty()
+                        ? null
+                        : cached(
+                                TraceFacts.class,
+                                TraceFacts.class,
+                                () -> read(0, FactsPart::withErrors),
+                                TraceFacts::memoryBytes);
+        return stored != null ? stored : traces().withErrors();
+    }
+
+    @Override
+    public void readSpans(
+            BitSet traces, Set<SpanFacts.Page> pages, RowGroupFacts.SpanVisitor visitor)
+            throws IOException {
+        BitSet unread = (BitSet) traces.clone();
+        RowGroupFacts.SpanVisitor noting =
+                (trace, chunk, from, to) -> {
+                    unread.clear(trace);
+                    visitor.visit(trace, chunk, from, to);
+                };
+        if (rows() instanceof StoredFacts stored) {
+            index.read(
+                    _ -> {
+                        stored.readSpans(traces, pages, job, noting);
+                        return Optional.of(stored);
+                    });
+        }
+        // The rows of a damaged index are made again, and have the same numbers.
+        if (!unread.isEmpty()) {
+            (rows instanceof TableFacts own ? own : made()).readSpans(unread, pages, job, visitor);
+        }
+    }
+
+    /** The job has the whole block, so the sums of its index count with its first row group. */
+    @Override
+    public void addSums(CountTable countTable) {
+        CountTable stored = null;
+        if (indexed().isPresent()) {
+            stored = new BlockFacts(block, 0, index, context).storedSums();
+        }
+        if (stored == null) {
+            countTable.add(
+                    cached(
+                            FactSums.class,
+                            CountTable.class,
+                            () -> FactSums.of(made()),
+                            CountTable::memoryBytes));
+        } else if (rowGroup == 0) {
+            countTable.add(stored);
+        }
+    }
+
+    private CountTable storedSums() {
+        return cached(
+                CountTable.class,
+                CountTable.class,
+                () -> read(0, (file, _) -> FactsPart.sums(file)),
+                CountTable::memoryBytes);
+    }
+
+    @Override
+    public void addRoutes(SeriesList routes) throws IOException {
+        RouteSeries stored =
+                indexed().isEmpty()
+                        ? null
+                        : new BlockFacts(block, 0, index, context).storedRoutes();
+        if (stored == null) {
+            routes.add(
+                    cached(
+                            RouteCounter.class,
+                            RouteSeries.class,
+                            () -> RouteSeries.of(made()),
+                            RouteSeries::memoryBytes));
+        } else if (rowGroup == 0) {
+            routes.add(stored);
+        }
+    }
+
+    private RouteSeries storedRoutes() {
+        return cached(
+                RouteSeries.class,
+                RouteSeries.class,
+                () -> read(0, (file, _) -> FactsPart.routes(file)),
+                RouteSeries::memoryBytes);
+    }
+
+    @Override
+    public BitSet matching(String query) {
+        return cached(
+                query,
+                BitSet.class,
+                () -> {
+                    BitSet found = new RowFinder(query, context).find(block, rowGroup, index);
+                    releaseColumns();
+                    return found;
+                },
+                found -> found.size() / Byte.SIZE + 2L * query.length());
+    }
+
+    @Override
+    public TraceTable table(int[] wanted) {
+        return block.table(rowGroup, job).select(wanted);
+    }
+
+    @Override
+    public double positionOf(int row) {
+        long all = IntStream.range(0, block.rowGroupCount()).mapToLong(block::rows).sum();
+        return (firstRow + row + 0.5) / (double) Math.max(1, all);
+    }
+
+    @Override
+    public long salt() {
+        return context.salt();
+    }
+
+    @Override
+    public Optional<SegmentSlice> unjudged() {
+        return Optional.empty();
+    }
+}

@@ -1,0 +1,151 @@
+package io.tempo.querier;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexEntry;
+import io.tempo.core.index.IndexStore;
+import io.tempo.core.index.copies.TraceCopiesPart;
+import io.tempo.core.index.copies.TraceCopyFile;
+import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.index.search.IndexPredicate;
+import io.tempo.core.index.search.IndexSearch;
+import io.tempo.core.index.search.Stripes;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.parquet.ParquetFile;
+import io.tempo.core.parquet.ReadThrottle;
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.storage.Concurrently;
+import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.tasks.RateLimitedLogger;
+
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/**
+ * The index of one block, as a job reads it. An index that cannot be read only means a scan. For
+ * one thread.
+ */
+final class BlockIndexReader {
+
+    private static final int CONCURRENT_READS = 8;
+    private static final RateLimitedLogger WARNINGS = new RateLimitedLogger(BlockIndexReader.class);
+
+    private final IndexStore indexes;
+    private final BlockMeta block;
+    private final Optional<BlockPart> local;
+    private boolean isOpened;
+    private Optional<IndexFile> file = Optional.empty();
+
+    @FunctionalInterface
+    interface Read<T> {
+        Optional<T> from(IndexFile file) throws IOException;
+    }
+
+    private BlockIndexReader(IndexStore indexes, BlockMeta block, Optional<BlockPart> local) {
+        this.indexes = indexes;
+        this.block = block;
+        this.local = local;
+    }
+
+    static BlockIndexReader ofStored(IndexStore indexes, BlockMeta block) {
+        return new BlockIndexReader(indexes, block, Optional.empty());
+    }
+
+    static BlockIndexReader ofLocal(BlockPart block) {
+        return new BlockIndexReader(IndexStore.of(block), block.meta(), Optional.of(block));
+    }
+
+    BlockMeta block() {
+        return block;
+    }
+
+    /** Empty if the block has no usable index. */
+    <T> Optional<T> read(Read<T> read) {
+        try {
+            if (!isOpened) {
+                isOpened = true;
+                file = open();
+            }
+            return file.isEmpty() ? Optional.empty() : read.from(file.get());
+        } catch (IOException e) {
+            IOException failure = file.map(open -> indexes.failed(open, e)).orElse(e);
+            file = Optional.empty();
+            // An index may be deleted or made again at any time, which needs no warning.
+            if (!(failure instanceof NoSuchObjectException)
+                    && !Thread.currentThread().isInterrupted()) {
+                WARNINGS.warn(
+                        e.getClass(),
+                        "Reading an index failed, will scan its block: {}",
+                        e.getMessage());
+            }
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Reads the index as {@link #read(Read)} does, and gives up the job's processor while it waits
+     * for {@code bytes} bytes.
+     */
+    <T> Optional<T> read(ReadThrottle gate, long bytes, Read<T> read) {
+        gate.beforeRead(bytes);
+        Optional<T> result = read(read);
+        gate.afterRead();
+        return result;
+    }
+
+    /** The copy files of the block's row groups. */
+    List<TraceCopyFile> copyFiles(ReadThrottle gate) {
+        return read(gate, 0, index -> Optional.of(TraceCopiesPart.list(index))).orElse(List.of());
+    }
+
+    /** The traces of some copy files, by ascending row group; none if one cannot be read. */
+    List<ParquetFile> fetch(List<TraceCopyFile> copyFiles, ReadThrottle gate) {
+        long bytes = copyFiles.stream().mapToLong(TraceCopyFile::bytes).sum();
+        return read(gate, bytes, index -> Optional.of(fetch(copyFiles, index))).orElse(List.of());
+    }
+
+    private static List<ParquetFile> fetch(List<TraceCopyFile> copyFiles, IndexFile index)
+            throws IOException {
+        Map<Integer, ParquetFile> copies = new ConcurrentSkipListMap<>();
+        Concurrently.forEach(
+                copyFiles, CONCURRENT_READS, one -> copies.put(one.rowGroup(), one.fetch(index)));
+        return List.copyOf(copies.values());
+    }
+
+    private Optional<IndexFile> open() throws IOException {
+        Optional<IndexEntry> entry =
+                IndexStore.isRecent(block) ? indexes.earlyIndex(block) : Optional.empty();
+        if (entry.isEmpty() && local.isEmpty()) {
+            entry = indexes.catalog(new TenantId(block.tenantId())).blockIndex(block.blockId());
+        }
+        if (entry.isEmpty()) {
+            entry = indexes.earlyIndex(block);
+        }
+        return entry.isEmpty()
+                ? Optional.empty()
+                : Optional.of(indexes.open(entry.get())).filter(own -> own.memberOf(block) == 0);
+    }
+
+    /**
+     * The rows of a row group in which a condition may hold in a window; empty if there are none.
+     * For stored blocks an index job has asked this already.
+     */
+    Optional<Stripes> matching(int rowGroup, IndexSearch.Window window, IndexPredicate condition) {
+        return read(index ->
+                        Optional.of(matching(new IndexSearch(index), rowGroup, window, condition)))
+                .orElse(Optional.of(Stripes.ALL));
+    }
+
+    private static Optional<Stripes> matching(
+            IndexSearch search, int rowGroup, IndexSearch.Window window, IndexPredicate condition)
+            throws IOException {
+        BitSet one = new BitSet();
+        one.set(rowGroup);
+        return search.matching(one, window, condition).isEmpty()
+                ? Optional.empty()
+                : Optional.of(search.stripes(one, condition).getOrDefault(rowGroup, Stripes.ALL));
+    }
+}

@@ -1,0 +1,83 @@
+package io.tempo.querier;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockReader;
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.copies.TraceCopyFile;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.parquet.ParquetFile;
+import io.tempo.core.parquet.ReadThrottle;
+import io.tempo.core.split.FragmentReader;
+import io.tempo.core.split.FragmentSource;
+import io.tempo.core.storage.blocks.BlockStore;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/**
+ * A block whose traces are read from the copy files in its index, as far as these have them. For
+ * one thread at a time.
+ */
+final class CopiedFragmentSource implements FragmentReader {
+
+    private final BlockStore store;
+    private final BlockMeta meta;
+    private final BlockIndexReader index;
+    private final Semaphore spareBytes;
+    private int heldBytes;
+
+    /**
+     * A block of one job.
+     *
+     * @param spareBytes for the copy files of all blocks of the job. A few scattered traces can
+     *     touch all copy files of many blocks; those beyond this limit are read from the blocks
+     */
+    CopiedFragmentSource(
+            BlockStore store, BlockMeta meta, BlockIndexReader index, Semaphore spareBytes) {
+        this.store = store;
+        this.meta = meta;
+        this.index = index;
+        this.spareBytes = spareBytes;
+    }
+
+    @Override
+    public Bounds times() {
+        return FragmentSource.timesOf(meta);
+    }
+
+    @Override
+    public Optional<List<TraceTable>> fragments(TraceIds ids, ReadThrottle gate)
+            throws IOException {
+        BlockReader block = store.open(meta);
+        List<TraceTable> tables = new ArrayList<>();
+        TraceIds.Builder found = new TraceIds.Builder();
+        for (ParquetFile copy : index.fetch(claimCopyFiles(ids, gate), gate)) {
+            block.table(copy, gate).only(ids).ifPresent(tables::add);
+        }
+        for (TraceTable table : tables) {
+            IntStream.range(0, table.traceCount()).mapToObj(table::traceId).forEach(found::add);
+        }
+        tables.addAll(block.tables(ids.filter(Predicate.not(found.build()::contains)), gate));
+        return Optional.of(tables);
+    }
+
+    /** The copy files for a batch, which replace those of the previous batch. */
+    private List<TraceCopyFile> claimCopyFiles(TraceIds ids, ReadThrottle gate) {
+        spareBytes.release(heldBytes);
+        heldBytes = 0;
+        List<TraceCopyFile> claimed = new ArrayList<>();
+        for (TraceCopyFile copyFile : index.copyFiles(gate)) {
+            if (copyFile.mayHaveAny(ids) && spareBytes.tryAcquire(copyFile.bytes())) {
+                heldBytes += copyFile.bytes();
+                claimed.add(copyFile);
+            }
+        }
+        return claimed;
+    }
+}

@@ -1,0 +1,134 @@
+package io.tempo.querier;
+
+import io.tempo.core.block.BlockReader;
+import io.tempo.core.memory.MemoryCategory;
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.recent.LivePart;
+import io.tempo.core.recent.RecentPart;
+import io.tempo.core.recent.SegmentSlice;
+import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.traceql.engine.SearchStats;
+import io.tempo.querier.facts.FactQuery;
+import io.tempo.querier.facts.FactResult;
+import io.tempo.querier.facts.FindSpansWithoutFacts;
+import io.tempo.querier.facts.scan.FactSource;
+import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.FactTask;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobResult;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** One job that answers a query on rows. For one thread. */
+final class FactRun {
+    /** Of the spans in memory that have no rows yet, those that start later are left alone. */
+    private static final long LATER_SECONDS = 3;
+
+    private static final long SECOND = 1_000_000_000;
+
+    private final long began = System.nanoTime();
+    private final FactQuery question;
+    private final Context context;
+    private final FactResult.Builder answer = new FactResult.Builder();
+    private final ReadErrors unreadable = new ReadErrors();
+    private int visited;
+
+    /**
+     * What the sources of one job share.
+     *
+     * @param salt as {@link FactSource#salt}
+     * @param steps as {@link JobWork#steps}
+     */
+    record Context(
+            JobResources job,
+            ScanScheduler scheduler,
+            long salt,
+            SearchStats stats,
+            Map<String, Integer> steps) {
+        void did(String step) {
+            steps.merge(step, 1, Integer::sum);
+        }
+    }
+
+    private FactRun(FactQuery question, Context context) {
+        this.question = question;
+        this.context = context;
+    }
+
+    /** Answers a task; {@code visits} gives it the sources of its job. */
+    static JobResult of(
+            Job job,
+            FactTask task,
+            JobResources resources,
+            ScanScheduler scheduler,
+            Consumer<FactRun> visits) {
+        long salt = FactSource.saltOf(job.tenant());
+        Context context =
+                new Context(resources, scheduler, salt, new SearchStats(), new HashMap<>());
+        FactRun run = new FactRun(task.question(), context);
+        visits.accept(run);
+        return new JobResult(
+                new Answer.Rows(run.answer.build()),
+                run.unreadable
+                        .work(context.stats, run.visited, run.began)
+                        .plusSteps(context.steps));
+    }
+
+    /** Visits a part of the view that the query has in this process. */
+    void visit(RecentPart part) {
+        visit(part, LivePart::pieces);
+    }
+
+    void visit(RecentPart part, Function<LivePart, List<SegmentSlice>> pieces) {
+        ReadWindow extent = question.extent();
+        if (part.endNanos() / SECOND < extent.startSecond() - extent.reachSeconds()
+                || part.startNanos() / SECOND > extent.endSecond() + extent.reachSeconds()) {
+            return;
+        }
+        switch (part.readable()) {
+            case BlockPart block -> visit(block, 0, block.rowGroupCount());
+            case LivePart live -> {
+                long latest = (extent.endSecond() + 1 + LATER_SECONDS) * SECOND;
+                pieces.apply(live).forEach(piece -> answer(new SliceFacts(piece, latest, context)));
+            }
+        }
+    }
+
+    void visit(BlockPart block, int fromRowGroup, int toRowGroup) {
+        visit(block.store(), BlockIndexReader.ofLocal(block), fromRowGroup, toRowGroup);
+    }
+
+    void visit(BlockStore store, BlockIndexReader index, int fromRowGroup, int toRowGroup) {
+        if (question instanceof FindSpansWithoutFacts) {
+            return;
+        }
+        try {
+            BlockReader block = store.open(index.block());
+            for (int g = fromRowGroup; g < Math.min(toRowGroup, block.rowGroupCount()); g++) {
+                answer(new BlockFacts(block, g, index, context));
+            }
+        } catch (IOException e) {
+            unreadable.add(e);
+        }
+    }
+
+    private void answer(FactSource source) {
+        try {
+            context.job.begin(MemoryCategory.SCAN, 0);
+            question.answer(source, answer);
+            context.job.hold(answer.memoryBytes());
+            visited++;
+        } catch (IOException | UncheckedIOException e) {
+            unreadable.add(e);
+        } finally {
+            context.job.end();
+        }
+    }
+}

@@ -1,0 +1,177 @@
+package io.tempo.querier;
+
+import com.google.common.collect.Lists;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexStore;
+import io.tempo.core.model.HashRange;
+import io.tempo.core.split.FragmentReader;
+import io.tempo.core.split.FragmentSource;
+import io.tempo.core.split.TraceBatches;
+import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.querier.index.IndexRun;
+import io.tempo.querier.job.FactTask;
+import io.tempo.querier.job.IndexTask;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobControl;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobRunner;
+import io.tempo.querier.job.JoinTask;
+import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.job.Task;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+
+/** Does jobs on blocks and on recent data. Thread-safe. */
+public final class Querier implements JobRunner {
+
+    /** Stands for the partitions in a process that has all recent data itself. */
+    public static final JobRunner NO_PARTITIONS =
+            (_, _) -> {
+                throw new IllegalStateException("this process does not consume from Kafka");
+            };
+
+    private final BlockStore store;
+    private final JobRunner partitions;
+    private final ScanScheduler scheduler;
+    private final IndexStore indexes;
+    private final boolean inBucket;
+
+    /**
+     * A querier.
+     *
+     * @param partitions does the jobs on partitions of the span log
+     * @param scheduler of all jobs of the process
+     * @param inBucket whether reads mostly wait, so that blocks are asked for traces in parallel
+     */
+    public Querier(
+            BlockStore store,
+            JobRunner partitions,
+            ScanScheduler scheduler,
+            IndexStore indexes,
+            boolean inBucket) {
+        this.indexes = indexes;
+        this.store = store;
+        this.partitions = partitions;
+        this.scheduler = scheduler;
+        this.inBucket = inBucket;
+    }
+
+    @Override
+    public JobResult run(Job job, JobControl control) {
+        if (job.scope() instanceof Scope.Partitions) {
+            return partitions.run(job, control);
+        }
+        return scheduler.run(job, control, running -> runHere(job, running));
+    }
+
+    private JobResult runHere(Job job, JobResources running) {
+        return switch (job.task()) {
+            case Task.OfTables<?> task ->
+                    TableRun.of(
+                            task,
+                            job.subset(),
+                            running,
+                            scheduler,
+                            run -> visit(run, job, running));
+            case FactTask task -> FactRun.of(job, task, running, scheduler, run -> visit(run, job.scope()));
+            case JoinTask task when job.scope() instanceof Scope.Shares all ->
+                    JoinRun.of(
+                            task.query(),
+                            task.queryStartNanos(),
+                            all.shares(),
+                            running,
+                            one -> one.scope() instanceof Scope.Partitions ? partitions.run(one, running) : runHere(one, running));
+            case IndexTask<?> _ ->
+                    IndexRun.run(job, indexes, running.account().orElseThrow(), scheduler.maxHeadBytes(), running::checkCancelled);
+            case Task.FindSplit task when job.scope() instanceof Scope.Shares all -> {
+                ReadErrors unreadable = new ReadErrors();
+                FragmentsRun run = new FragmentsRun(running, unreadable);
+                List<FragmentSource> places =
+                        all.shares().stream().map(one -> place(one, task.range(), running, unreadable)).toList();
+                yield task.isLookup()
+                        ? run.findFragments(places, Lists.transform(all.shares(), SourceSlice::traces))
+                        : run.findSplit(task, places);
+            }
+            case Task.OfTraces<?> task when job.scope() instanceof Scope.Places places ->
+                    TraceRun.of(task, running, scheduler, run -> visit(run, places));
+            case Task.OfParts<?> _, Task.OfTraces<?> _, JoinTask _ ->
+                    throw new IllegalArgumentException(job.task() + " does not fit its scope");
+        };
+    }
+
+    private List<TraceBatches.Share> shares(
+            Job job, Scope.Shares all, JobControl control, ReadErrors unreadable) {
+        // A search of one block reads the few traces of a list, which a copy file seldom has.
+        boolean usesCopyFiles =
+                ((Task.OfTables<?>) job.task()).usesIndex()
+                        && !(job.task() instanceof SearchTask && all.isOneBlock());
+        Semaphore copyFileBytes = new Semaphore(scheduler.maxCopyFileBytes());
+        List<TraceBatches.Share> shares = new ArrayList<>();
+        for (SourceSlice share : all.shares()) {
+            FragmentReader source =
+                    switch (share.source()) {
+                        case Scope.StoredBlock block when usesCopyFiles ->
+                                new CopiedFragmentSource(store, block.meta(), index(block), copyFileBytes);
+                        default -> place(share, HashRange.ALL, control, unreadable);
+                    };
+            shares.add(new TraceBatches.Share(source, share.traces()));
+        }
+        return shares;
+    }
+
+    private BlockIndexReader index(Scope.StoredBlock block) {
+        return BlockIndexReader.ofStored(indexes, block.meta());
+    }
+
+    private FragmentSource place(SourceSlice share, HashRange range, JobControl control, ReadErrors unreadable) {
+        return switch (share.source()) {
+            case Scope.Live live -> FragmentSource.of(live.part());
+            case Scope.LocalBlock local -> FragmentSource.of(local.part());
+            case Scope.StoredBlock stored -> FragmentSource.of(store, stored.meta());
+            case Scope.Partitions _ -> new RemoteFragmentSource(share, range, partitions, control, unreadable);
+            case Scope.Places _, Scope.Shares _ ->
+                    throw new IllegalArgumentException("expected one place, got several");
+        };
+    }
+
+    private void visit(TableRun run, Job job, JobControl control) {
+        switch (job.scope()) {
+            case Scope.Shares all when all.isOneBlock() ->
+                    run.visit(shares(job, all, control, run.unreadable()).getFirst());
+            case Scope.Shares all -> run.join(shares(job, all, control, run.unreadable()));
+            case Scope.Live live -> run.visit(live.part());
+            case Scope.LocalBlock local -> run.visit(local);
+            case Scope.StoredBlock stored -> run.visit(store, stored, index(stored));
+            case Scope.Places places -> {
+                places.recent().forEach(run::visit);
+                for (var meta : places.blocks()) {
+                    var whole = new Scope.StoredBlock(meta, 0, Integer.MAX_VALUE);
+                    run.visit(store, whole, index(whole));
+                }
+            }
+            case Scope.Partitions recent ->
+                    throw new IllegalStateException("only live-stores have " + recent.name());
+        }
+    }
+
+    private void visit(FactRun run, Scope scope) {
+        switch (scope) {
+            case Scope.Live live -> run.visit(live.part());
+            case Scope.LocalBlock local -> run.visit(local.part(), local.fromRowGroup(), local.toRowGroup());
+            case Scope.StoredBlock stored -> run.visit(store, index(stored), stored.fromRowGroup(), stored.toRowGroup());
+            case Scope.Partitions _, Scope.Places _, Scope.Shares _ ->
+                    throw new IllegalArgumentException("a question about rows needs one place");
+        }
+    }
+
+    private void visit(TraceRun run, Scope.Places places) {
+        List<BlockMeta> blocks = inBucket ? run.lookUp(store, places.blocks()) : places.blocks();
+        places.recent().forEach(run::visit);
+        blocks.forEach(meta -> run.visit(store, meta));
+    }
+}

@@ -1,0 +1,139 @@
+package io.tempo.querier;
+
+import io.tempo.core.block.BlockReader;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.flat.FlatQuery;
+import io.tempo.core.index.flat.FlatScan;
+import io.tempo.core.index.search.IndexSearch;
+import io.tempo.core.index.search.Stripes;
+import io.tempo.core.memory.MemoryCategory;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.search.MatchingTraces;
+import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.engine.LiteralSearch;
+import io.tempo.core.traceql.engine.QueryPlan;
+import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.TraceSubset;
+
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Optional;
+
+/**
+ * Finds all rows of a row group that a search matches, at any time. It reads the block in the ways
+ * of a search: see {@link ScanPlanner}. For one thread.
+ */
+final class RowFinder {
+    private final SearchTask search;
+    private final Query query;
+    private final MatchingTraces filter;
+    private final FactRun.Context context;
+    private final JobResources job;
+
+    RowFinder(String text, FactRun.Context context) {
+        this.search =
+                new SearchTask(
+                        new SearchTask.Question.TraceQlQuery(text),
+                        new SearchTask.Limits(0, Long.MAX_VALUE, 1, 1, Long.MAX_VALUE));
+        this.query = TraceQl.parseAndValidate(text);
+        this.filter = MatchingTraces.of(query);
+        this.context = context;
+        this.job = context.job();
+    }
+
+    /**
+     * The rows that match.
+     *
+     * @throws UncheckedIOException if the block cannot be read
+     */
+    BitSet find(BlockReader block, int rowGroup, BlockIndexReader index) {
+        job.beforeRead(0);
+        Optional<Stripes> stripes =
+                index.matching(rowGroup, IndexSearch.Window.NONE, search.condition());
+        job.afterRead();
+        TraceTable table = block.table(rowGroup, job);
+        BitSet candidates = new BitSet();
+        if (stripes.isEmpty()) {
+            context.did("excluded by the index");
+            return candidates;
+        }
+        int rows = table.traceCount();
+        candidates.set(stripes.get().fromRow(rows), stripes.get().toRow(rows));
+        if (stripes.get().areFew()) {
+            context.did("narrowed by the value index");
+            return test(table, candidates);
+        }
+        return fromFlatTable(table, rowGroup, index)
+                .orElseGet(() -> test(table, narrowed(table, rowGroup, index).orElse(candidates)));
+    }
+
+    private Optional<BitSet> fromFlatTable(TraceTable table, int rowGroup, BlockIndexReader index) {
+        Optional<FlatScan> scan =
+                FlatQuery.of(QueryPlan.of(query))
+                        .flatMap(
+                                flat ->
+                                        index.read(
+                                                file ->
+                                                        FlatScan.open(
+                                                                flat, file, rowGroup, table, job)))
+                        .filter(
+                                flat ->
+                                        flat.substitutes().isEmpty()
+                                                && ScanPlanner.fetch(index, flat));
+        return scan.map(
+                flat -> {
+                    context.did(JobWork.FLAT_TABLE);
+                    job.begin(MemoryCategory.SCAN, flat.memoryBytes());
+                    context.stats().add(0, flat.spans(), flat.bytesRead());
+                    return flat.traces(filter);
+                });
+    }
+
+    /** The few rows that may match; empty if all have to be tested. */
+    private Optional<BitSet> narrowed(TraceTable table, int rowGroup, BlockIndexReader index) {
+        ScanPlanner.Plan plan =
+                new ScanPlanner(
+                                search,
+                                job,
+                                new FragmentTests(search, TraceSubset.ALL),
+                                context.stats())
+                        .plan(index, rowGroup, table, search.begin(job, () -> TraceIds.NONE));
+        context.did(plan.step());
+        return switch (plan) {
+            case ScanPlanner.Few few -> Optional.of(few.traces());
+            case ScanPlanner.Copied some -> Optional.of(some.traces());
+            case ScanPlanner.Flat _, ScanPlanner.Scan _ ->
+                    LiteralSearch.of(search.fragmentFilters())
+                            .flatMap(text -> text.candidates(table));
+        };
+    }
+
+    /** Runs the search on some rows; on many, in as many parts as their columns need. */
+    private BitSet test(TraceTable table, BitSet candidates) {
+        int[] rows = candidates.stream().toArray();
+        boolean isWhole = rows.length == table.traceCount();
+        long bytes =
+                table.memoryBytes(filter.readsAllAttributes())
+                        * rows.length
+                        / Math.max(1, table.traceCount());
+        int parts = Math.min(rows.length, Math.max(1, context.scheduler().parts(bytes, false)));
+        BitSet found = new BitSet();
+        for (int part = 0; part < parts; part++) {
+            int from = (int) ((long) rows.length * part / parts);
+            int to = (int) ((long) rows.length * (part + 1) / parts);
+            TraceTable some =
+                    !isWhole
+                            ? table.select(Arrays.copyOfRange(rows, from, to))
+                            : parts == 1 ? table : table.part(from, to);
+            some.readAhead(filter.columns(some));
+            job.begin(MemoryCategory.SCAN, bytes / parts);
+            filter.find(some).stream().forEach(trace -> found.set(rows[from + trace]));
+            job.end();
+            job.begin(MemoryCategory.FETCH, 0);
+        }
+        context.stats().add(0, 0, table.bytesRead());
+        return found;
+    }
+}

@@ -1,0 +1,287 @@
+package io.tempo.querier;
+
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.index.copies.TraceCopyFile;
+import io.tempo.core.index.flat.FlatQuery;
+import io.tempo.core.index.flat.FlatScan;
+import io.tempo.core.index.rows.Filters;
+import io.tempo.core.memory.MemoryCategory;
+import io.tempo.core.search.MatchingTraces;
+import io.tempo.core.search.SearchRequest;
+import io.tempo.core.traceql.ErrorConditions;
+import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.Operator;
+import io.tempo.core.traceql.Pipeline;
+import io.tempo.core.traceql.SpanRelations;
+import io.tempo.core.traceql.Static;
+import io.tempo.core.traceql.engine.LiteralSearch;
+import io.tempo.core.traceql.engine.PlanColumns;
+import io.tempo.core.traceql.engine.SearchStats;
+import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.TableVisitor;
+import io.tempo.querier.job.Task;
+
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/**
+ * Chooses how a job reads a row group. It begins with the rarest condition, so that other columns
+ * are read only for its traces. For one thread.
+ *
+ * <ol>
+ *   <li>The flat table answers, if it has all columns.
+ *   <li>A few traces are read, if the flat table finds them for one of the query's filters, or the
+ *       one column of an attribute with many values does, or those of exceptions, or the time
+ *       range. They come from the copy file if it has them all.
+ *   <li>The flat table answers, with the attributes that it lacks from the block.
+ *   <li>The row group is scanned.
+ * </ol>
+ */
+final class ScanPlanner {
+
+    /** Traces are few if they are at most one in so many. */
+    private static final int FEW = 24;
+
+    /** A filter is tried if it passes at most so many spans for each trace. */
+    private static final double MAX_PROBED_ROWS = 2;
+
+    private final Task.OfTables<?> task;
+    private final JobResources job;
+    private final FragmentTests partTests;
+    private final SearchStats stats;
+    private final Optional<FlatQuery> flatQuery;
+    private final List<Pipeline> filters;
+    private final List<Optional<FlatQuery>> flatFilters;
+
+    /** A way to read a row group; {@code step} says it for {@code explain}. */
+    sealed interface Plan {
+        String step();
+    }
+
+    record Flat(FlatScan scan, String step) implements Plan {}
+
+    record Few(BitSet traces, String step) implements Plan {}
+
+    record Copied(TraceCopyFile copyFile, BitSet traces, String step) implements Plan {}
+
+    record Scan(String step) implements Plan {}
+
+    /** The flat table's view of one of the {@link #filters}. */
+    private record Probe(int filter, FlatScan scan) {}
+
+    ScanPlanner(
+            Task.OfTables<?> task, JobResources job, FragmentTests partTests, SearchStats stats) {
+
+        this.task = task;
+        this.job = job;
+        this.partTests = partTests;
+        this.stats = stats;
+        this.flatQuery = task.flatQuery();
+        this.filters = task.canFail() ? List.of() : FragmentTests.pipelinesOf(task);
+        this.flatFilters = filters.stream().map(FlatQuery::ofConditions).toList();
+    }
+
+    /**
+     * Plans the row group with that {@code number}, of which {@code table} has all traces.
+     *
+     * @throws java.io.UncheckedIOException if the block cannot be read
+     */
+    Plan plan(BlockIndexReader index, int number, TraceTable table, TableVisitor<?> visitor) {
+        if (!task.usesIndex()) {
+            return new Scan("scanned: index=false");
+        }
+        Function<FlatQuery, Optional<FlatScan>> open =
+                query -> index.read(file -> FlatScan.open(query, file, number, table, job));
+        Optional<FlatScan> flat = flatQuery.flatMap(open);
+        if (flat.isPresent() && flat.get().substitutes().isEmpty() && fetch(index, flat.get())) {
+            return new Flat(flat.get(), JobWork.FLAT_TABLE);
+        }
+        // Tags are taken from dictionaries, which also have the values of other traces.
+        if (task instanceof SearchTask
+                || (task instanceof SeriesTask series && !series.plan().needsWholeTables())) {
+            List<Probe> probes = new ArrayList<>();
+            for (int i = 0; i < filters.size(); i++) {
+                Optional<FlatScan> scan = flatFilters.get(i).flatMap(open);
+                if (scan.isPresent()) {
+                    probes.add(new Probe(i, scan.get()));
+                }
+            }
+            probes.sort(Comparator.comparingDouble(probe -> probe.scan.expectedRows()));
+            BitSet possible = new BitSet();
+            possible.set(0, table.traceCount());
+            Optional<Plan> few =
+                    byFlatTable(index, number, probes, table, possible)
+                            .or(
+                                    () ->
+                                            byAttribute(
+                                                    List.of(index.block().identity(), number),
+                                                    probes,
+                                                    table,
+                                                    possible))
+                            .or(() -> byException(index, number, table, visitor))
+                            .or(() -> byTime(table));
+            probes.forEach(probe -> stats.add(0, 0, probe.scan.bytesRead()));
+            if (few.isPresent()) {
+                return few.get();
+            }
+        }
+        if (flat.isPresent() && fetch(index, flat.get())) {
+            return new Flat(flat.get(), "answered from the flat table and attributes of the block");
+        }
+        return new Scan(
+                "scanned: no flat table answers the query, and no condition is known to be rare");
+    }
+
+    /** Whether the pages of a flat table could be read. */
+    static boolean fetch(BlockIndexReader index, FlatScan scan) {
+        return index.read(
+                        _ -> {
+                            scan.fetch();
+                            return Optional.of(scan);
+                        })
+                .isPresent();
+    }
+
+    /**
+     * Takes the traces that fail a filter out of the {@code possible} ones, also if many remain.
+     */
+    private Optional<Plan> byFlatTable(
+            BlockIndexReader index,
+            int rowGroup,
+            List<Probe> probes,
+            TraceTable table,
+            BitSet possible) {
+        for (Probe probe : probes) {
+            double maxRows = MAX_PROBED_ROWS * table.traceCount();
+            if (index.read(_ -> Optional.of(probe.scan.passesAtMost(maxRows))).orElse(false)
+                    && fetch(index, probe.scan)) {
+                BitSet traces = probe.scan.traces();
+                partTests.addFilter(probe.filter, table, traces);
+                possible.and(traces);
+                Optional<Plan> few =
+                        narrowed(index, rowGroup, table, possible, "narrowed by the flat table");
+                if (few.isPresent()) {
+                    return few;
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Reads some traces from the copy file if it has them all, or from the block if they are few.
+     */
+    private Optional<Plan> narrowed(
+            BlockIndexReader index, int rowGroup, TraceTable table, BitSet traces, String step) {
+        for (TraceCopyFile copyFile :
+                traces.isEmpty() ? List.<TraceCopyFile>of() : index.copyFiles(job)) {
+            if (copyFile.rowGroup() == rowGroup
+                    && traces.stream().allMatch(row -> copyFile.positionOf(row) >= 0)) {
+                return Optional.of(new Copied(copyFile, traces, step + ", read from the excerpt"));
+            }
+        }
+        return areFew(traces, table) ? Optional.of(new Few(traces, step)) : Optional.empty();
+    }
+
+    /**
+     * The flat table has no events, but exceptions are mostly in the copy file's traces with
+     * errors.
+     */
+    private Optional<Plan> byException(
+            BlockIndexReader index, int rowGroup, TraceTable table, TableVisitor<?> visitor) {
+        for (int i = 0; i < filters.size(); i++) {
+            Pipeline filter = filters.get(i);
+            FieldExpression condition = SpanRelations.conditions(filter).getFirst();
+            if (ErrorConditions.isAboutExceptions(condition)
+                    && index.copyFiles(job).stream().anyMatch(one -> one.rowGroup() == rowGroup)
+                    && visitor.mayGainFrom(table)) {
+                job.begin(MemoryCategory.SCAN, 0);
+                BitSet traces =
+                        LiteralSearch.of(List.of(filter))
+                                .flatMap(search -> search.candidates(table))
+                                .orElseGet(() -> passing(condition, table));
+                partTests.addFilter(i, table, traces);
+                return narrowed(index, rowGroup, table, traces, "narrowed by exceptions");
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** An attribute that the flat table lacks has many values, so each of them is likely rare. */
+    private Optional<Few> byAttribute(
+            Object rowGroup, List<Probe> probes, TraceTable table, BitSet possible) {
+        for (Probe probe : probes) {
+            for (FieldExpression condition : SpanRelations.conditions(filters.get(probe.filter))) {
+                if (condition instanceof FieldExpression.BinaryOperation test
+                        && test.left() instanceof FieldExpression.Attribute field
+                        && test.operator() == Operator.EQUAL
+                        && probe.scan.substitutes().containsAll(PlanColumns.of(field))) {
+                    job.begin(MemoryCategory.SCAN, 0);
+                    // The queries of a UI page come together, and the first leaves the rows in the
+                    // cache.
+                    BitSet traces =
+                            SharedWork.inTurn(
+                                            List.of(rowGroup, condition.text()),
+                                            job,
+                                            () -> withText(field, test.right(), table))
+                                    .orElseGet(() -> passing(condition, table));
+                    partTests.addFilter(probe.filter, table, traces);
+                    possible.and(traces);
+                    if (areFew(possible, table)) {
+                        return Optional.of(new Few(possible, "narrowed by " + field.text()));
+                    }
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Decodes only the pages that have the text. Empty if the value is none, or is frequent. */
+    private static Optional<BitSet> withText(
+            FieldExpression.Attribute field, FieldExpression value, TraceTable table) {
+        return value instanceof FieldExpression.Literal(Static.StringValue(String text), _)
+                        && !text.isEmpty()
+                ? table.tracesWithText(PlanColumns.of(field), text)
+                : Optional.empty();
+    }
+
+    private static BitSet passing(FieldExpression condition, TraceTable table) {
+        MatchingTraces test = MatchingTraces.of(Filters.plan(List.of(condition)).pipeline());
+        table.readAhead(test.columns(table));
+        return test.find(table);
+    }
+
+    private Optional<Few> byTime(TraceTable table) {
+        Bounds all = table.bounds(NumberField.TRACE_START).orElse(new Bounds(0, 0));
+        double shared =
+                (double) Math.min(all.max(), task.endNanos())
+                        - Math.max(all.min(), task.startNanos());
+        if (shared <= 0 || shared * FEW > (double) all.max() - all.min()) {
+            return Optional.empty();
+        }
+        table.readAhead(List.of(NumberField.TRACE_START, NumberField.TRACE_DURATION));
+        long[] starts = table.numbers(NumberField.TRACE_START);
+        long[] durations = table.numbers(NumberField.TRACE_DURATION);
+        SearchRequest window =
+                new SearchRequest(task.startNanos(), task.endNanos(), 0, job::isCancelled);
+        BitSet traces = new BitSet();
+        IntStream.range(0, table.traceCount())
+                .filter(trace -> window.overlaps(starts[trace], durations[trace]))
+                .forEach(traces::set);
+        return Optional.of(new Few(traces, "narrowed by the time range"))
+                .filter(_ -> areFew(traces, table));
+    }
+
+    private static boolean areFew(BitSet traces, TraceTable table) {
+        return traces.cardinality() <= table.traceCount() / FEW;
+    }
+}

@@ -1,0 +1,144 @@
+package io.tempo.querier;
+
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.counts.CountTable;
+import io.tempo.core.index.facts.FactSums;
+import io.tempo.core.index.facts.RouteSeries;
+import io.tempo.core.index.facts.RowGroupFacts;
+import io.tempo.core.index.facts.SeriesList;
+import io.tempo.core.index.facts.SpanFacts;
+import io.tempo.core.index.facts.TableFacts;
+import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.memory.MemoryCategory;
+import io.tempo.core.recent.SegmentSlice;
+import io.tempo.core.search.MatchingTraces;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.querier.facts.scan.FactSource;
+
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Builds and caches the diagnosis rows for about ten seconds of in-memory spans. */
+final class SliceFacts implements FactSource {
+    /** Heap bytes per span that are needed to build the rows, in addition to the spans. */
+    private static final long SPAN_BYTES = 150;
+
+    private final SegmentSlice whole;
+    private final long latestStartNanos;
+    private final FactRun.Context context;
+    private SegmentSlice piece;
+    private TableFacts rows;
+    private TraceTable table;
+
+    /** Traces that start after {@code latestStartNanos} (unix time) may be left out. */
+    SliceFacts(SegmentSlice whole, long latestStartNanos, FactRun.Context context) {
+        this.whole = whole;
+        this.latestStartNanos = latestStartNanos;
+        this.context = context;
+    }
+
+    private TableFacts rows() {
+        if (rows == null) {
+            piece = unjudged().isEmpty() ? whole : whole.startingBy(latestStartNanos);
+            rows = SharedWork.inTurn(piece.identity(), context.job(), this::makeRows);
+            context.stats().add(rows.traces().size(), 0, 0);
+        }
+        return rows;
+    }
+
+    private TableFacts makeRows() {
+        if (TableFacts.keptWith(piece).isEmpty()) {
+            context.job().begin(MemoryCategory.SCAN, SPAN_BYTES * piece.spanCount());
+            context.stats().add(0, piece.spanCount(), 0);
+            context.did("made the rows of spans in memory");
+        }
+        return TableFacts.of(piece);
+    }
+
+    @Override
+    public TraceFacts traces() {
+        return rows().traces();
+    }
+
+    @Override
+    public TraceFacts withErrors() {
+        return traces().withErrors();
+    }
+
+    @Override
+    public void readSpans(
+            BitSet traces, Set<SpanFacts.Page> pages, RowGroupFacts.SpanVisitor visitor)
+            throws IOException {
+        rows().readSpans(traces, pages, context.job(), visitor);
+    }
+
+    @Override
+    public void addSums(CountTable countTable) {
+        TableFacts all = rows();
+        CountTable sums = piece.kept(CountTable.class, CountTable.class);
+        if (sums == null) {
+            sums = FactSums.of(all);
+            piece.keep(CountTable.class, sums, sums.memoryBytes());
+        }
+        countTable.add(sums);
+    }
+
+    @Override
+    public void addRoutes(SeriesList routes) throws IOException {
+        TableFacts all = rows();
+        RouteSeries series = piece.kept(RouteSeries.class, RouteSeries.class);
+        if (series == null) {
+            series = RouteSeries.of(all);
+            piece.keep(RouteSeries.class, series, series.memoryBytes());
+        }
+        routes.add(series);
+    }
+
+    @Override
+    public BitSet matching(String query) {
+        rows();
+        return SharedWork.inTurn(
+                List.of(piece.identity(), query),
+                context.job(),
+                () -> {
+                    BitSet found = piece.kept(query, BitSet.class);
+                    if (found == null) {
+                        found = MatchingTraces.of(TraceQl.parseAndValidate(query)).find(table());
+                        piece.keep(query, found, found.size() / Byte.SIZE + 2L * query.length());
+                    }
+                    return found;
+                });
+    }
+
+    private TraceTable table() {
+        if (table == null) {
+            context.job().begin(MemoryCategory.SCAN, SPAN_BYTES * piece.spanCount());
+            table = piece.table();
+        }
+        return table;
+    }
+
+    @Override
+    public TraceTable table(int[] wanted) {
+        rows();
+        return table().select(wanted);
+    }
+
+    @Override
+    public double positionOf(int row) {
+        return (row + 0.5) / Math.max(1, traces().size());
+    }
+
+    @Override
+    public long salt() {
+        return context.salt();
+    }
+
+    @Override
+    public Optional<SegmentSlice> unjudged() {
+        return Optional.of(whole).filter(one -> TableFacts.keptWith(one).isEmpty());
+    }
+}

@@ -1,0 +1,126 @@
+package io.tempo.querier.facts;
+
+import io.tempo.core.counts.CountSpec;
+import io.tempo.core.index.facts.BoundarySpan;
+import io.tempo.core.index.facts.SpanCounter;
+import io.tempo.core.index.facts.SpanFacts;
+import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.querier.facts.join.SharedIdCalls;
+import io.tempo.querier.facts.scan.FactSource;
+import io.tempo.querier.facts.scan.KeyBloomFilter;
+import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.facts.scan.SelectedTraces;
+
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.EnumSet;
+
+/**
+ * A query that counts the spans of the selected traces in up to two ways. It counts them by
+ * operation, unless {@code plan} asks for no counts. If {@code withCalls} is set, it also counts
+ * the calls between services. A caller's and a callee's span may be stored in different blocks, so
+ * the query returns the spans that may form such a pair, for the query-frontend to match up.
+ *
+ * @param parents the spans that may have a child in another block; see {@link OrphanSpans#parents}
+ * @param withSharedIds the traces of which all spans may form such a pair; see {@link
+ *     SharedIdCalls}
+ */
+public record CountSpans(
+        SelectedTraces choice,
+        CountSpec plan,
+        boolean withCalls,
+        KeyBloomFilter parents,
+        KeyBloomFilter withSharedIds)
+        implements FactQuery {
+    @Override
+    public ReadWindow extent() {
+        return choice.extent();
+    }
+
+    @Override
+    public void answer(FactSource source, FactResult.Builder answer) throws IOException {
+        SelectedTraces.Rows rows = choice.select(source);
+        double weight = 1 / extent().share();
+        boolean withBoundarySpans = withCalls && !parents.isEmpty();
+        // Two passes decompress every chunk twice. But span ids are read only for split traces.
+        if (choice.splitWeight() == 1 && !withBoundarySpans) {
+            rows.whole().or(rows.fragments());
+            rows.fragments().clear();
+        }
+        count(source, rows.traces(), rows.whole(), weight, false, answer);
+        count(
+                source,
+                rows.traces(),
+                rows.fragments(),
+                weight * choice.splitWeight(),
+                withBoundarySpans,
+                answer);
+    }
+
+    private void count(
+            FactSource source,
+            TraceFacts traces,
+            BitSet rows,
+            double weight,
+            boolean withBoundarySpans,
+            FactResult.Builder answer)
+            throws IOException {
+        if (rows.isEmpty()) {
+            return;
+        }
+        SpanCounter operations =
+                plan.kinds().isEmpty()
+                        ? null
+                        : new SpanCounter(answer.countTable(plan), traces, weight);
+        CallCounts.Counter calls = withCalls ? answer.calls.counter(traces, weight) : null;
+        source.readSpans(
+                rows,
+                withBoundarySpans
+                        ? EnumSet.of(SpanFacts.Page.COUNTS, SpanFacts.Page.IDS)
+                        : EnumSet.of(SpanFacts.Page.COUNTS),
+                (row, chunk, from, to) -> {
+                    long first = traces.second(row);
+                    for (int span = from; span < to; span++) {
+                        int type = chunk.type(span);
+                        long second = first + chunk.second(span);
+                        int duration = chunk.duration(span);
+                        if (operations != null) {
+                            operations.add(type, second, duration);
+                        }
+                        if (calls != null && plan.covers(second)) {
+                            calls.add(type, duration);
+                        }
+                    }
+                    if (withBoundarySpans) {
+                        addBoundarySpans(
+                                traces,
+                                row,
+                                traces.hash(row) + source.salt(),
+                                chunk,
+                                from,
+                                to,
+                                answer);
+                    }
+                });
+        if (operations != null) {
+            operations.flush();
+        }
+    }
+
+    private void addBoundarySpans(
+            TraceFacts traces,
+            int row,
+            long key,
+            SpanFacts chunk,
+            int from,
+            int to,
+            FactResult.Builder answer) {
+        answer.fragments.copyWithoutErrors(traces, row);
+        boolean wantsAll = withSharedIds.mayHave(key);
+        for (int span = from; span < to; span++) {
+            if (wantsAll || parents.mayHave(OrphanSpans.keyOf(key, chunk.id(span)))) {
+                answer.fragments.add(BoundarySpan.ofParent(traces, row, chunk, span));
+            }
+        }
+    }
+}

@@ -1,0 +1,39 @@
+package io.tempo.querier.facts;
+
+import io.tempo.core.counts.CountSpec;
+import io.tempo.core.index.facts.HashIndex;
+import io.tempo.querier.facts.join.FragmentJoin;
+import io.tempo.querier.facts.join.JoinedTrace;
+import io.tempo.querier.facts.scan.SelectedTraces;
+
+/**
+ * Joins and counts the selected split traces.
+ *
+ * @param skipped the keys of the traces that the query-frontend counts itself
+ * @param withErrorDetails see {@link CountTraces#withErrorDetails}
+ */
+public record CountSplitTraces(
+        ReadFragments ofSources,
+        SelectedTraces choice,
+        HashIndex skipped,
+        CountSpec plan,
+        boolean withErrorDetails)
+        implements JoinQuery<TraceCounts> {
+
+    @Override
+    public Reducer<TraceCounts> begin() {
+        return new FragmentReducer<>() {
+            @Override
+            TraceCounts finish(FragmentJoin join) {
+                TraceCounts counts = new TraceCounts(plan, FactResult.MAX_COUNT_BYTES);
+                TraceCounts.JoinedCounter counter = counts.counter(choice, withErrorDetails);
+                for (int trace = 0; trace < join.size(); trace++) {
+                    if (choice.selects(join.key(trace)) && skipped.find(join.key(trace)) < 0) {
+                        counter.add(JoinedTrace.of(join.fragments(trace)));
+                    }
+                }
+                return counts;
+            }
+        };
+    }
+}

@@ -1,0 +1,30 @@
+package io.tempo.querier.facts;
+
+import io.tempo.querier.facts.scan.FactSource;
+import io.tempo.querier.facts.scan.ReadWindow;
+
+import java.io.IOException;
+
+/**
+ * One step of a diagnosis, such as counting errors or drawing a sample, which jobs run on each row
+ * group. It reads rows, not full spans: a block's index has a row of a few numbers for each trace,
+ * error and span. Immutable, and shared by all jobs that run it.
+ */
+public sealed interface FactQuery
+        permits FindSpansWithoutFacts,
+                ListOrphans,
+                ReadFragments,
+                SumStoredCounts,
+                CountRoutes,
+                ListSlowRequests,
+                CountTraces,
+                CountSpans,
+                SampleCallTrees,
+                ListMatchingTraces,
+                FindSpanIds {
+    /** Returns the time range and the share of the traces that this query reads. */
+    ReadWindow extent();
+
+    /** Runs this query on one row group, and adds what it finds to the job's result. */
+    void answer(FactSource source, FactResult.Builder answer) throws IOException;
+}

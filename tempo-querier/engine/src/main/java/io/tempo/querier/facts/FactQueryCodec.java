@@ -1,0 +1,320 @@
+package io.tempo.querier.facts;
+
+import com.google.protobuf.ByteString;
+
+import io.tempo.core.counts.CountKey;
+import io.tempo.core.counts.CountSpec;
+import io.tempo.core.index.facts.HashIndex;
+import io.tempo.core.index.facts.RouteSeries;
+import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.index.file.PageInput;
+import io.tempo.core.index.file.PageOutput;
+import io.tempo.core.jobs.RowsMessages;
+import io.tempo.querier.facts.scan.KeyBloomFilter;
+import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.facts.scan.SelectedTraces;
+
+import java.io.IOException;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/** Converts a {@link FactQuery} to and from the messages of {@code rows.proto}. */
+public final class FactQueryCodec {
+
+    private FactQueryCodec() {}
+
+    /** Returns the message of a query. */
+    public static RowsMessages.Query encode(FactQuery query) {
+        RowsMessages.Query.Builder message = RowsMessages.Query.newBuilder();
+        switch (query) {
+            case FindSpansWithoutFacts _ ->
+                    message.setFindSpansWithoutRows(
+                            RowsMessages.FindSpansWithoutRowsQuery.getDefaultInstance());
+            case ListOrphans list -> message.setListOrphans(message(list));
+            case ReadFragments read -> message.setReadFragments(message(read));
+            case SumStoredCounts sum ->
+                    message.getSumStoredCountsBuilder().setPlan(message(sum.plan()));
+            case CountRoutes count ->
+                    message.getCountRoutesBuilder()
+                            .setSelection(message(count.choice()))
+                            .setStepSeconds(count.stepSeconds());
+            case ListSlowRequests list -> message.setListSlowRequests(message(list));
+            case CountTraces count -> message.setCountTraces(message(count));
+            case CountSpans count -> message.setCountSpans(message(count));
+            case SampleCallTrees sample ->
+                    message.getSampleCallTreesBuilder()
+                            .setSelection(message(sample.choice()))
+                            .addAllRates(message(sample.rates().byStratum()))
+                            .addAllSplit(message(sample.split()));
+            case ListMatchingTraces list -> message.setListMatchingTraces(message(list));
+            case FindSpanIds find ->
+                    message.getFindSpanIdsBuilder()
+                            .setExtent(message(find.extent()))
+                            .addAllTraces(message(find.traces()))
+                            .addAllSpans(message(find.spans()));
+        }
+        return message.build();
+    }
+
+    /**
+     * Returns the query of a message.
+     *
+     * @throws IOException if it is invalid, or a query of a later release
+     */
+    public static FactQuery decode(RowsMessages.Query message) throws IOException {
+        return switch (message.getQueryCase()) {
+            case FIND_SPANS_WITHOUT_ROWS -> new FindSpansWithoutFacts();
+            case LIST_ORPHANS -> query(message.getListOrphans());
+            case READ_FRAGMENTS -> query(message.getReadFragments());
+            case SUM_STORED_COUNTS ->
+                    new SumStoredCounts(plan(message.getSumStoredCounts().getPlan()));
+            case COUNT_ROUTES ->
+                    new CountRoutes(
+                            selection(message.getCountRoutes().getSelection()),
+                            message.getCountRoutes().getStepSeconds());
+            case LIST_SLOW_REQUESTS -> query(message.getListSlowRequests());
+            case COUNT_TRACES -> query(message.getCountTraces());
+            case COUNT_SPANS -> query(message.getCountSpans());
+            case SAMPLE_CALL_TREES ->
+                    new SampleCallTrees(
+                            selection(message.getSampleCallTrees().getSelection()),
+                            rates(message.getSampleCallTrees().getRatesList()),
+                            keys(message.getSampleCallTrees().getSplitList()));
+            case LIST_MATCHING_TRACES -> query(message.getListMatchingTraces());
+            case FIND_SPAN_IDS ->
+                    new FindSpanIds(
+                            extent(message.getFindSpanIds().getExtent()),
+                            keys(message.getFindSpanIds().getTracesList()),
+                            keys(message.getFindSpanIds().getSpansList()));
+            case QUERY_NOT_SET ->
+                    throw new IOException("the query on rows is unknown to this version");
+        };
+    }
+
+    static RowsMessages.ListOrphansQuery message(ListOrphans list) {
+        return RowsMessages.ListOrphansQuery.newBuilder()
+                .setExtent(message(list.extent()))
+                .setWithRoots(list.withRoots())
+                .build();
+    }
+
+    static RowsMessages.ReadFragmentsQuery message(ReadFragments read) {
+        return RowsMessages.ReadFragmentsQuery.newBuilder()
+                .setExtent(message(read.extent()))
+                .setSplit(read.split().toMessage())
+                .setWithErrors(read.withErrors().toMessage())
+                .setParents(read.parents().toMessage())
+                .build();
+    }
+
+    private static RowsMessages.ListSlowRequestsQuery message(ListSlowRequests list) {
+        var message =
+                RowsMessages.ListSlowRequestsQuery.newBuilder()
+                        .setSelection(message(list.choice()));
+        list.slowBuckets()
+                .forEach(
+                        (series, bucket) -> {
+                            PageOutput key = new PageOutput();
+                            series.write(key);
+                            message.addSlowBucketsBuilder()
+                                    .setSeries(ByteString.copyFrom(key.toByteArray()))
+                                    .setBucket(bucket);
+                        });
+        return message.build();
+    }
+
+    private static RowsMessages.CountTracesQuery message(CountTraces count) {
+        return RowsMessages.CountTracesQuery.newBuilder()
+                .setSelection(message(count.choice()))
+                .setPlan(message(count.plan()))
+                .addAllTests(count.tests())
+                .setWithIds(count.withIds())
+                .setWithErrorDetails(count.withErrorDetails())
+                .build();
+    }
+
+    static RowsMessages.CountSpansQuery message(CountSpans count) {
+        RowsMessages.CountSpansQuery.Builder message = RowsMessages.CountSpansQuery.newBuilder();
+        if (!count.withSharedIds().isEmpty()) {
+            message.setWithSharedIds(count.withSharedIds().toMessage());
+        }
+        return message.setSelection(message(count.choice()))
+                .setPlan(message(count.plan()))
+                .setWithCalls(count.withCalls())
+                .setParents(count.parents().toMessage())
+                .build();
+    }
+
+    private static RowsMessages.ListMatchingTracesQuery message(ListMatchingTraces list) {
+        return RowsMessages.ListMatchingTracesQuery.newBuilder()
+                .setSelection(message(list.choice()))
+                .setTest(RowsMessages.ListMatchingTracesQuery.Test.valueOf(list.test().name()))
+                .addAllWanted(message(list.wanted()))
+                .addAllExcluded(message(list.excluded()))
+                .setLimit(list.limit())
+                .build();
+    }
+
+    private static RowsMessages.Extent message(ReadWindow extent) {
+        return RowsMessages.Extent.newBuilder()
+                .setStartSecond(extent.startSecond())
+                .setEndSecond(extent.endSecond())
+                .setReachSeconds(extent.reachSeconds())
+                .setShare(extent.share())
+                .setOnlyErrors(extent.onlyErrors())
+                .build();
+    }
+
+    static RowsMessages.Selection message(SelectedTraces choice) {
+        return RowsMessages.Selection.newBuilder()
+                .setExtent(message(choice.extent()))
+                .setFilter(choice.filter())
+                .setSplit(choice.split().toMessage())
+                .addAllSelected(message(choice.selected()))
+                .setSplitWeight(choice.splitWeight())
+                .build();
+    }
+
+    /** Returns the message of a plan. */
+    public static RowsMessages.Plan message(CountSpec plan) {
+        return RowsMessages.Plan.newBuilder()
+                .setStartSecond(plan.startSecond())
+                .setEndSecond(plan.endSecond())
+                .setStepSeconds(plan.stepSeconds())
+                .addAllKinds(plan.kinds().stream().map(CountKey.Kind::ordinal).toList())
+                .build();
+    }
+
+    static List<RowsMessages.OfStratum> message(Map<Long, Double> byStratum) {
+        return byStratum.entrySet().stream()
+                .map(
+                        one ->
+                                RowsMessages.OfStratum.newBuilder()
+                                        .setStratum(one.getKey())
+                                        .setValue(one.getValue())
+                                        .build())
+                .toList();
+    }
+
+    static List<Long> message(HashIndex keys) {
+        return IntStream.range(0, keys.size()).mapToObj(keys::hash).toList();
+    }
+
+    static ListOrphans query(RowsMessages.ListOrphansQuery message) {
+        return new ListOrphans(extent(message.getExtent()), message.getWithRoots());
+    }
+
+    static ReadFragments query(RowsMessages.ReadFragmentsQuery message) {
+        return new ReadFragments(
+                extent(message.getExtent()),
+                KeyBloomFilter.of(message.getSplit()),
+                KeyBloomFilter.of(message.getWithErrors()),
+                KeyBloomFilter.of(message.getParents()));
+    }
+
+    private static ListSlowRequests query(RowsMessages.ListSlowRequestsQuery message)
+            throws IOException {
+        Map<SeriesKey, Integer> buckets = new HashMap<>();
+        for (var slow : message.getSlowBucketsList()) {
+            buckets.put(
+                    SeriesKey.read(new PageInput(slow.getSeries().asReadOnlyByteBuffer())),
+                    index(slow.getBucket(), RouteSeries.BUCKETS + 1, "duration bucket"));
+        }
+        return new ListSlowRequests(selection(message.getSelection()), buckets);
+    }
+
+    private static CountTraces query(RowsMessages.CountTracesQuery message) throws IOException {
+        return new CountTraces(
+                selection(message.getSelection()),
+                plan(message.getPlan()),
+                List.copyOf(message.getTestsList()),
+                message.getWithIds(),
+                message.getWithErrorDetails());
+    }
+
+    static CountSpans query(RowsMessages.CountSpansQuery message) throws IOException {
+        return new CountSpans(
+                selection(message.getSelection()),
+                plan(message.getPlan()),
+                message.getWithCalls(),
+                KeyBloomFilter.of(message.getParents()),
+                KeyBloomFilter.of(message.getWithSharedIds()));
+    }
+
+    private static ListMatchingTraces query(RowsMessages.ListMatchingTracesQuery message)
+            throws IOException {
+        if (message.getTest() == RowsMessages.ListMatchingTracesQuery.Test.UNRECOGNIZED) {
+            throw new IOException("test " + message.getTestValue() + " is unknown to this version");
+        }
+        return new ListMatchingTraces(
+                selection(message.getSelection()),
+                ListMatchingTraces.Test.valueOf(message.getTest().name()),
+                keys(message.getWantedList()),
+                keys(message.getExcludedList()),
+                message.getLimit());
+    }
+
+    private static ReadWindow extent(RowsMessages.Extent message) {
+        return new ReadWindow(
+                message.getStartSecond(),
+                message.getEndSecond(),
+                message.getReachSeconds(),
+                message.getShare(),
+                message.getOnlyErrors());
+    }
+
+    static SelectedTraces selection(RowsMessages.Selection message) {
+        return new SelectedTraces(
+                extent(message.getExtent()),
+                message.getFilter(),
+                KeyBloomFilter.of(message.getSplit()),
+                keys(message.getSelectedList()),
+                message.getSplitWeight());
+    }
+
+    /**
+     * Returns the plan of a message.
+     *
+     * @throws IOException if it is invalid
+     */
+    public static CountSpec plan(RowsMessages.Plan message) throws IOException {
+        CountKey.Kind[] known = CountKey.Kind.values();
+        Set<CountKey.Kind> kinds = EnumSet.noneOf(CountKey.Kind.class);
+        for (int kind : message.getKindsList()) {
+            kinds.add(known[index(kind, known.length, "kind of count")]);
+        }
+        try {
+            return new CountSpec(
+                    message.getStartSecond(),
+                    message.getEndSecond(),
+                    message.getStepSeconds(),
+                    kinds);
+        } catch (IllegalArgumentException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    static SamplingRates rates(List<RowsMessages.OfStratum> message) {
+        Map<Long, Double> rates = new HashMap<>();
+        message.forEach(one -> rates.put(one.getStratum(), one.getValue()));
+        return new SamplingRates(rates);
+    }
+
+    static HashIndex keys(List<Long> message) {
+        HashIndex keys = new HashIndex(message.size());
+        message.forEach(keys::add);
+        return keys;
+    }
+
+    /** Returns a received number, which must be from 0 to before {@code count}. */
+    static int index(int value, int count, String what) throws IOException {
+        if (value < 0 || value >= count) {
+            throw new IOException("expected a %s below %d, got %d".formatted(what, count, value));
+        }
+        return value;
+    }
+}

@@ -1,0 +1,36 @@
+package io.tempo.querier.facts;
+
+import io.tempo.core.counts.CountSpec;
+import io.tempo.querier.facts.scan.FactSource;
+import io.tempo.querier.facts.scan.ReadWindow;
+
+/**
+ * A query that finds out how much recent data is still slow to diagnose. A diagnosis counts
+ * per-trace and per-span summaries, called rows, which must first be built for spans in memory.
+ * This query lists the batches of spans that have no rows yet, without building them.
+ */
+public record FindSpansWithoutFacts() implements FactQuery {
+    /**
+     * The column of the result list that holds the number of spans in a batch. The column {@link
+     * #ARRIVAL} holds when its first span arrived, in Unix milliseconds.
+     */
+    public static final int SPANS = 0;
+
+    public static final int ARRIVAL = 1;
+
+    @Override
+    public ReadWindow extent() {
+        return new ReadWindow(0, CountSpec.MAX_SECOND, 0, 1, false);
+    }
+
+    @Override
+    public void answer(FactSource source, FactResult.Builder answer) {
+        source.unjudged()
+                .ifPresent(
+                        piece ->
+                                answer.list
+                                        .addRow()
+                                        .set(SPANS, piece.spanCount())
+                                        .set(ARRIVAL, piece.firstArrivalMillis()));
+    }
+}

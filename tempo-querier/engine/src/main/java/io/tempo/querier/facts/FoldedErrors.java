@@ -1,0 +1,75 @@
+package io.tempo.querier.facts;
+
+import com.google.protobuf.ByteString;
+
+import io.tempo.core.cause.ErrorKey;
+import io.tempo.core.search.TraceOrder;
+
+import java.util.BitSet;
+
+/**
+ * A Bloom filter of the errors of which some occurrences were not counted under their own key. Any
+ * other error has its full count, however many were folded. The size is fixed, so that the filters
+ * of jobs can be merged; with 150,000 keys it is wrong for 1% of the others. Not thread-safe.
+ */
+final class FoldedErrors {
+    private static final int HASH_BITS = 21;
+    private static final int BITS = 1 << HASH_BITS;
+    private static final int HASHES = 3;
+
+    private final BitSet bits;
+
+    FoldedErrors() {
+        this(new BitSet(0));
+    }
+
+    private FoldedErrors(BitSet bits) {
+        this.bits = bits;
+    }
+
+    /** Returns the filter of a message. Older versions send none, so any error may be folded. */
+    static FoldedErrors of(boolean isCut, ByteString filter) {
+        BitSet bits = BitSet.valueOf(filter.asReadOnlyByteBuffer());
+        if (isCut && bits.isEmpty()) {
+            bits.set(0, BITS);
+        }
+        return new FoldedErrors(bits);
+    }
+
+    void add(ErrorKey error) {
+        long hash = hashOf(error);
+        for (int i = 0; i < HASHES; i++, hash >>>= HASH_BITS) {
+            bits.set((int) hash & (BITS - 1));
+        }
+    }
+
+    void add(FoldedErrors other) {
+        bits.or(other.bits);
+    }
+
+    boolean mayHave(ErrorKey error) {
+        long hash = hashOf(error);
+        for (int i = 0; i < HASHES; i++, hash >>>= HASH_BITS) {
+            if (!bits.get((int) hash & (BITS - 1))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static long hashOf(ErrorKey error) {
+        return TraceOrder.mix(ListMatchingTraces.hashOf(error));
+    }
+
+    boolean isEmpty() {
+        return bits.isEmpty();
+    }
+
+    long memoryBytes() {
+        return bits.size() / Byte.SIZE;
+    }
+
+    ByteString toBytes() {
+        return ByteString.copyFrom(bits.toByteArray());
+    }
+}

@@ -1,0 +1,72 @@
+package io.tempo.querier.facts;
+
+import io.tempo.core.index.facts.BoundarySpan;
+import io.tempo.core.index.facts.PackedColumns;
+import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.traceql.SpanKind;
+import io.tempo.querier.facts.scan.FactSource;
+import io.tempo.querier.facts.scan.ReadWindow;
+
+import java.io.IOException;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+
+/**
+ * A query that lists the orphans: spans whose parent is not in the same block or segment. This
+ * finds the traces that may be stored in several blocks, since each of them has an orphan.
+ *
+ * @param withRoots whether to list root spans too, with a parent id of 0, so that duplicates can be
+ *     detected
+ */
+public record ListOrphans(ReadWindow extent, boolean withRoots) implements FactQuery {
+    // The columns of the result list.
+    static final int KEY = 0;
+    static final int PARENT_ID = 1;
+
+    /**
+     * The column with the span's own id if it is a server span; 0 for other spans. Zipkin gives a
+     * server span the id of the client span that called it, so this id may identify the real
+     * parent.
+     */
+    static final int SHARED_ID = 2;
+
+    static final int HAS_ERRORS = 3;
+    static final int HAS_RANDOM_ID = 4;
+
+    /**
+     * The column with the id of the span whose parent is missing, if {@link #withRoots} is set;
+     * otherwise 0.
+     */
+    static final int ID = 5;
+
+    /** Returns how many orphans of a result list have errors in their block. */
+    public static long countFailing(PackedColumns list) {
+        return IntStream.range(0, list.rows()).map(row -> list.getInt(HAS_ERRORS, row)).sum();
+    }
+
+    @Override
+    public void answer(FactSource source, FactResult.Builder answer) throws IOException {
+        TraceFacts rows = extent.rowsOf(source);
+        IntPredicate isRead = extent.readIn(source, rows);
+        boolean areRandom = !extent.onlyErrors() && source.hasRandomIds();
+        for (int row = 0; row < rows.size(); row++) {
+            if (withRoots && rows.spanType(rows.top(row)).isRoot() && extent.has(rows, row)) {
+                answer.list.addRow().set(KEY, rows.hash(row) + source.salt());
+            }
+            if (rows.hasBoundarySpans(row) && isRead.test(row)) {
+                for (BoundarySpan orphan : rows.boundarySpans(row)) {
+                    answer.list
+                            .addRow()
+                            .set(KEY, rows.hash(row) + source.salt())
+                            .set(PARENT_ID, orphan.parentId())
+                            .set(ID, withRoots && extent.has(rows, row) ? orphan.id() : 0)
+                            .set(
+                                    SHARED_ID,
+                                    orphan.type().kind() == SpanKind.SERVER ? orphan.id() : 0)
+                            .set(HAS_ERRORS, rows.hasErrors(row) ? 1 : 0)
+                            .set(HAS_RANDOM_ID, areRandom ? 1 : 0);
+                }
+            }
+        }
+    }
+}

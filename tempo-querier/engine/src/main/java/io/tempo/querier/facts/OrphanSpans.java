@@ -1,0 +1,196 @@
+package io.tempo.querier.facts;
+
+import io.tempo.core.index.facts.HashIndex;
+import io.tempo.core.index.facts.PackedColumns;
+import io.tempo.core.search.TraceOrder;
+import io.tempo.querier.facts.scan.FactSource;
+import io.tempo.querier.facts.scan.KeyBloomFilter;
+import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.facts.scan.SelectedTraces;
+
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * Tells which traces may be stored in several blocks. Such a trace has an <em>orphan</em>: a span
+ * whose parent is not in the same block. The sets are Bloom filters, so that they are small enough
+ * to send to every job.
+ *
+ * @param traces the traces that have an orphan, by the hash of their id and tenant
+ * @param withErrors those of the traces that have an error in the same block as an orphan
+ * @param parents the missing parents of the orphans, by their {@link #keyOf key}
+ * @param count the number of orphans
+ * @param withRandomIds how many of them come from blocks with {@linkplain FactSource#hasRandomIds
+ *     random trace ids}
+ * @param repeats how many roots and orphans occur more than once, as when spans were sent twice; 0
+ *     unless roots were listed too
+ */
+public record OrphanSpans(
+        KeyBloomFilter traces,
+        KeyBloomFilter withErrors,
+        KeyBloomFilter parents,
+        int count,
+        int withRandomIds,
+        int repeats) {
+    /** Builds the Bloom filters from the result lists of all {@link ListOrphans} jobs. */
+    public static OrphanSpans of(List<PackedColumns> lists) {
+        int all = 0;
+        int failing = 0;
+        int random = 0;
+        int repeats = 0;
+        HashIndex tops = new HashIndex(0);
+        for (PackedColumns list : lists) {
+            for (int row = 0; row < list.rows(); row++) {
+                int parent = list.getInt(ListOrphans.PARENT_ID, row);
+                int id = list.getInt(ListOrphans.ID, row);
+                if (parent == 0 || id != 0) {
+                    int known = tops.size();
+                    repeats +=
+                            tops.add(keyOf(keyOf(list.get(ListOrphans.KEY, row), parent), ~id))
+                                            < known
+                                    ? 1
+                                    : 0;
+                }
+                all += parent == 0 ? 0 : 1;
+                failing += list.getInt(ListOrphans.HAS_ERRORS, row);
+                random += list.getInt(ListOrphans.HAS_RANDOM_ID, row);
+            }
+        }
+        OrphanSpans orphans =
+                new OrphanSpans(
+                        new KeyBloomFilter(all),
+                        new KeyBloomFilter(failing),
+                        new KeyBloomFilter(all),
+                        all,
+                        random,
+                        repeats);
+        lists.forEach(orphans::add);
+        return orphans;
+    }
+
+    /**
+     * Returns the orphans of several groups of sources together. Its filters contain every key, so
+     * a query that has them must be {@linkplain #narrow narrowed} for each group.
+     */
+    public static OrphanSpans ofGroups(List<OrphanSpans> groups) {
+        int count = groups.stream().mapToInt(OrphanSpans::count).sum();
+        KeyBloomFilter any = count == 0 ? KeyBloomFilter.NONE : KeyBloomFilter.ALL;
+        return new OrphanSpans(
+                any,
+                any,
+                any,
+                count,
+                groups.stream().mapToInt(OrphanSpans::withRandomIds).sum(),
+                groups.stream().mapToInt(OrphanSpans::repeats).sum());
+    }
+
+    /** Returns whether nearly all orphans come from blocks with random trace ids. */
+    public boolean haveRandomIds() {
+        return withRandomIds > 1000 && withRandomIds > 0.99 * count;
+    }
+
+    /** Returns the query that reads the fragments of these traces. */
+    public ReadFragments fragmentsIn(ReadWindow extent) {
+        return new ReadFragments(extent, traces, withErrors, parents);
+    }
+
+    /** Returns a query {@linkplain #ofGroups on all groups} for the group with these orphans. */
+    public FactQuery narrow(FactQuery query) {
+        return switch (query) {
+            case CountRoutes count -> new CountRoutes(narrow(count.choice()), count.stepSeconds());
+            case ListSlowRequests list ->
+                    new ListSlowRequests(narrow(list.choice()), list.slowBuckets());
+            case CountTraces count ->
+                    new CountTraces(
+                            narrow(count.choice()),
+                            count.plan(),
+                            count.tests(),
+                            count.withIds(),
+                            count.withErrorDetails());
+            case CountSpans count -> narrow(count);
+            case SampleCallTrees sample ->
+                    new SampleCallTrees(
+                            narrow(sample.choice()), sample.rates(), narrow(sample.split()));
+            case ListMatchingTraces list ->
+                    new ListMatchingTraces(
+                            narrow(list.choice()),
+                            list.test(),
+                            list.wanted(),
+                            list.excluded(),
+                            list.limit());
+            case FindSpansWithoutFacts _,
+                    ListOrphans _,
+                    ReadFragments _,
+                    SumStoredCounts _,
+                    FindSpanIds _ ->
+                    query;
+        };
+    }
+
+    /** As {@link #narrow(FactQuery)}. */
+    public CountSpans narrow(CountSpans count) {
+        return new CountSpans(
+                narrow(count.choice()),
+                count.plan(),
+                count.withCalls(),
+                count.parents().isEmpty() ? KeyBloomFilter.NONE : parents,
+                count.withSharedIds());
+    }
+
+    private SelectedTraces narrow(SelectedTraces choice) {
+        return choice.split().isEmpty()
+                ? choice
+                : new SelectedTraces(
+                        choice.extent(),
+                        choice.filter(),
+                        traces,
+                        narrow(choice.selected()),
+                        choice.splitWeight());
+    }
+
+    /** Returns a selection for a join of this group, whose {@link #fragmentsIn} has the filters. */
+    public SelectedTraces selectionOfJoin(SelectedTraces choice) {
+        return new SelectedTraces(
+                choice.extent(),
+                choice.filter(),
+                KeyBloomFilter.NONE,
+                narrow(choice.selected()),
+                choice.splitWeight());
+    }
+
+    /** Returns the keys of those traces that may be split in this group. */
+    public HashIndex narrow(HashIndex keys) {
+        return HashIndex.of(
+                IntStream.range(0, keys.size()).mapToLong(keys::hash).filter(traces::mayHave));
+    }
+
+    private void add(PackedColumns list) {
+        for (int row = 0; row < list.rows(); row++) {
+            if (list.getInt(ListOrphans.PARENT_ID, row) == 0) {
+                continue;
+            }
+            long key = list.get(ListOrphans.KEY, row);
+            traces.add(key);
+            parents.add(keyOf(key, list.getInt(ListOrphans.PARENT_ID, row)));
+            if (list.getInt(ListOrphans.SHARED_ID, row) != 0) {
+                parents.add(keyOf(key, list.getInt(ListOrphans.SHARED_ID, row)));
+            }
+            if (list.getInt(ListOrphans.HAS_ERRORS, row) != 0) {
+                withErrors.add(key);
+            }
+        }
+    }
+
+    /**
+     * Returns a hash that identifies a span, from the hash of its trace id and tenant, and its
+     * 32-bit short id.
+     */
+    public static long keyOf(long trace, int span) {
+        return trace + TraceOrder.mix(span);
+    }
+
+    /** Returns the approximate heap size in bytes. */
+    public long memoryBytes() {
+        return traces.memoryBytes() + withErrors.memoryBytes() + parents.memoryBytes();
+    }
+}

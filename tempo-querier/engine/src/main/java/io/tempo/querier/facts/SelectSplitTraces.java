@@ -1,0 +1,136 @@
+package io.tempo.querier.facts;
+
+import io.tempo.core.counts.CountSpec;
+import io.tempo.core.index.facts.HashIndex;
+import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.querier.facts.join.FragmentJoin;
+import io.tempo.querier.facts.join.JoinedTrace;
+import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.facts.scan.SelectedTraces;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Joins the split traces, and returns the fragments of the few that the query-frontend needs, such
+ * as those of a sample.
+ *
+ * @param skipped the keys of the traces that the query-frontend has already
+ * @param limit the most traces to return
+ */
+public record SelectSplitTraces(
+        ReadFragments ofSources, SelectedTraces choice, HashIndex skipped, Wanted wanted, int limit)
+        implements JoinQuery<SelectSplitTraces.Result> {
+
+    /** Tells which of the traces that pass the filter are wanted. */
+    public sealed interface Wanted {
+        boolean test(long key, JoinedTrace trace, ReadWindow extent);
+    }
+
+    /** The traces in the time range whose outcome is only a guess. */
+    public record Unsure() implements Wanted {
+        @Override
+        public boolean test(long key, JoinedTrace trace, ReadWindow extent) {
+            return !trace.isSure() && trace.isIn(extent);
+        }
+    }
+
+    /** The traces with some keys. */
+    public record WithKeys(HashIndex keys) implements Wanted {
+        @Override
+        public boolean test(long key, JoinedTrace trace, ReadWindow extent) {
+            return keys.find(key) >= 0;
+        }
+    }
+
+    /**
+     * The traces in the time range that have one of some errors, and none of some others. Errors
+     * are given by their {@linkplain ListMatchingTraces#hashOf hashes}.
+     */
+    public record WithErrors(HashIndex errors, HashIndex excluded) implements Wanted {
+        @Override
+        public boolean test(long key, JoinedTrace trace, ReadWindow extent) {
+            return ListMatchingTraces.hasAny(trace.errors(), errors)
+                    && !ListMatchingTraces.hasAny(trace.errors(), excluded)
+                    && trace.isIn(extent);
+        }
+    }
+
+    /**
+     * The traces of a stratified sample.
+     *
+     * @param haveRandomIds see {@link OrphanSpans#haveRandomIds}
+     */
+    public record Sampled(SamplingRates rates, CountSpec plan, boolean haveRandomIds)
+            implements Wanted {
+        @Override
+        public boolean test(long key, JoinedTrace trace, ReadWindow extent) {
+            TraceFacts rows = trace.rows();
+            return plan.covers(rows.countedSecond(trace.row()))
+                    && !rows.isOnlyLogged(trace.row())
+                    && rates.draws(
+                            trace,
+                            SampleCallTrees.samplingHashOf(
+                                    rows.hash(trace.row()), haveRandomIds, extent));
+        }
+    }
+
+    /**
+     * The fragments of the wanted traces in one source.
+     *
+     * @param source its position in the job
+     */
+    public record Fragments(int source, TraceFacts rows) {}
+
+    /**
+     * The fragments of the wanted traces.
+     *
+     * @param isCut whether more traces than the limit were wanted
+     */
+    public record Result(List<Fragments> bySource, boolean isCut) implements JoinResult {
+        @Override
+        public long memoryBytes() {
+            return bySource.stream().mapToLong(one -> one.rows.memoryBytes()).sum();
+        }
+    }
+
+    @Override
+    public Reducer<Result> begin() {
+        return new FragmentReducer<>() {
+            @Override
+            Result finish(FragmentJoin join) {
+                HashIndex keys = new HashIndex(0);
+                for (int trace = 0; trace < join.size(); trace++) {
+                    long key = join.key(trace);
+                    if (choice.selects(key)
+                            && skipped.find(key) < 0
+                            && wanted.test(
+                                    key, JoinedTrace.of(join.fragments(trace)), choice.extent())) {
+                        if (keys.size() == limit) {
+                            return new Result(fragmentsOf(keys, join), true);
+                        }
+                        keys.add(key);
+                    }
+                }
+                return new Result(fragmentsOf(keys, join), false);
+            }
+        };
+    }
+
+    private static List<Fragments> fragmentsOf(HashIndex keys, FragmentJoin join) {
+        List<Fragments> bySource = new ArrayList<>();
+        for (FragmentJoin.SourceRows source : join.sources()) {
+            TraceFacts.Builder copies = new TraceFacts.Builder();
+            for (int row = 0; row < source.rows().size(); row++) {
+                if (keys.find(source.rows().hash(row) + source.salt()) >= 0) {
+                    copies.copy(source.rows(), row);
+                }
+            }
+            TraceFacts rows = copies.build();
+            if (rows.size() > 0) {
+                bySource.add(new Fragments((Integer) source.source(), rows));
+            }
+        }
+        return bySource;
+    }
+}

@@ -1,0 +1,109 @@
+package io.tempo.querier.facts;
+
+import io.tempo.core.cause.Outcome;
+import io.tempo.core.counts.CountHistogram;
+import io.tempo.core.counts.CountKey;
+import io.tempo.core.counts.CountSpec;
+import io.tempo.core.counts.CountTable;
+import io.tempo.core.index.facts.ErrorFact;
+import io.tempo.core.index.facts.SpanDimensions;
+import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.querier.facts.scan.CountedTrace;
+
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Counts traces, requests and errors, as far as the {@link CountSpec} of the table asks for each.
+ * Not thread-safe.
+ */
+public final class TraceCounter {
+    private static final int OUTCOMES = Outcome.values().length;
+
+    private final CountTable countTable;
+    private final CountSpec plan;
+    private final ErrorCounts errors;
+    private final StratumSizes strata;
+    private final boolean countsTraces;
+    private final boolean countsRequests;
+    private final boolean countsErrors;
+    private final boolean withErrorDetails;
+
+    /** A count of requests needs only the totals of errors; a comparison also counts traces. */
+    private final boolean onlyErrorTotals;
+
+    // Caches the counters for the most recent sampling weight, since nearly all traces have the
+    // same weight.
+    private final CountHistogram[] requests = new CountHistogram[4 * OUTCOMES];
+    private double requestWeight;
+    private CountHistogram traces;
+    private double traceWeight;
+
+    /**
+     * Creates a counter that adds traces and requests to {@code countTable}, errors to {@code
+     * errors}, and the traces of each error or root operation to {@code strata}.
+     *
+     * @param withErrorDetails see {@link CountTraces#withErrorDetails}
+     */
+    public TraceCounter(
+            CountTable countTable,
+            ErrorCounts errors,
+            StratumSizes strata,
+            boolean withErrorDetails) {
+        this.withErrorDetails = withErrorDetails;
+        this.countTable = countTable;
+        this.plan = countTable.plan();
+        this.errors = errors;
+        this.strata = strata;
+        countsTraces = plan.counts(CountKey.Kind.TRACE);
+        countsRequests = plan.counts(CountKey.Kind.REQUEST);
+        countsErrors = plan.counts(CountKey.Kind.ERROR);
+        onlyErrorTotals = countsRequests && !countsTraces && !withErrorDetails;
+    }
+
+    /** Counts one trace {@code weight} times, to make up for traces that are not read. */
+    public void add(CountedTrace trace, double weight) {
+        TraceFacts rows = trace.rows();
+        int row = trace.row();
+        if (rows.isOnlyLogged(row)) {
+            return;
+        }
+        List<ErrorFact> own = countsErrors || countsTraces ? trace.errors() : List.of();
+        if (countsTraces && plan.covers(rows.countedSecond(row))) {
+            if (traceWeight != weight) {
+                traceWeight = weight;
+                traces =
+                        countTable.tally(
+                                CountKey.of(CountKey.Kind.TRACE, Outcome.NO_ERRORS, 0, weight));
+            }
+            traces.add(plan, rows.countedSecond(row), 0, 1);
+            strata.add(StratumSizes.stratumOf(trace, own), weight, trace.spanCount());
+        }
+        if (countsRequests && !trace.isBackground() && plan.covers(rows.second(row))) {
+            tallyOf(trace, weight).add(plan, rows.second(row), rows.bin(row), 1);
+        }
+        if (countsErrors && onlyErrorTotals) {
+            errors.addToTotals(trace, own, weight, plan);
+        } else if (countsErrors && !own.isEmpty()) {
+            errors.add(trace, own, weight, plan, withErrorDetails);
+        }
+    }
+
+    private CountHistogram tallyOf(CountedTrace trace, double weight) {
+        SpanDimensions top = trace.top();
+        if (requestWeight != weight * top.adjustedCount()) {
+            requestWeight = weight * top.adjustedCount();
+            Arrays.fill(requests, null);
+        }
+        int variant =
+                (top.isRoot() ? 0 : CountKey.ROOTLESS) + (trace.isSure() ? 0 : CountKey.UNSURE);
+        Outcome outcome = trace.outcome();
+        int slot = variant * OUTCOMES + outcome.ordinal();
+        if (requests[slot] == null) {
+            requests[slot] =
+                    countTable.tally(
+                            CountKey.of(CountKey.Kind.REQUEST, outcome, variant, requestWeight));
+        }
+        return requests[slot];
+    }
+}

@@ -1,0 +1,80 @@
+package io.tempo.querier.facts.scan;
+
+import io.tempo.core.index.facts.TraceFacts;
+
+import java.io.IOException;
+import java.util.function.IntPredicate;
+
+/**
+ * Describes which traces a diagnosis reads. Times are Unix seconds, and both ends are included.
+ *
+ * @param reachSeconds how far before and after the range to look for further spans of its traces
+ * @param share the share of each block's traces to read; less than 1 if the range is too large to
+ *     read completely
+ * @param onlyErrors whether to read a trace only in the row groups in which it has errors
+ */
+public record ReadWindow(
+        long startSecond, long endSecond, long reachSeconds, double share, boolean onlyErrors) {
+    /** Returns all traces of a time range, without their spans in blocks outside of it. */
+    public static ReadWindow of(long startSecond, long endSecond) {
+        return new ReadWindow(startSecond, endSecond, 0, 1, false);
+    }
+
+    /** Returns a copy for a shorter time range, which must lie within this one. */
+    public ReadWindow during(long start, long end) {
+        return new ReadWindow(start, end, reachSeconds, share, onlyErrors);
+    }
+
+    /** Returns a copy that looks at most so many seconds beyond its time range. */
+    public ReadWindow reachingAtMost(long seconds) {
+        return new ReadWindow(
+                startSecond, endSecond, Math.min(reachSeconds, seconds), share, onlyErrors);
+    }
+
+    /**
+     * Returns a copy that reads at most about {@code wanted} of the traces. The share is rounded up
+     * to a power of two, so that it stays the same while blocks are merged.
+     */
+    public ReadWindow sampledAt(double wanted) {
+        double rounded = wanted >= 1 ? 1 : Math.scalb(2.0, Math.getExponent(wanted));
+        return withShare(Math.min(rounded, share));
+    }
+
+    /** Returns a copy that reads another share of the traces. */
+    public ReadWindow withShare(double other) {
+        return new ReadWindow(startSecond, endSecond, reachSeconds, other, onlyErrors);
+    }
+
+    TraceFacts rowsOf(FactSource source) throws IOException {
+        return onlyErrors ? source.withErrors() : source.traces();
+    }
+
+    /**
+     * Returns a test that tells by its row number whether a trace is read. The trace must lie
+     * within {@link #reachSeconds} of the time range. If only a share of all traces is read, it
+     * must also be in that sample. Random trace ids decide this, so that all blocks with spans of
+     * one trace agree; with other ids, each block reads its first traces.
+     */
+    IntPredicate readIn(FactSource source, TraceFacts rows) throws IOException {
+        if (share >= 1) {
+            return row -> isNear(rows, row);
+        }
+        if (onlyErrors) {
+            return row -> TraceFacts.randomShareOf(rows.hash(row)) < share && isNear(rows, row);
+        }
+        if (source.hasRandomIds()) {
+            return row -> TraceFacts.shareOf(rows.hash(row)) < share && isNear(rows, row);
+        }
+        double first = source.positionOf(0);
+        double step = source.positionOf(1) - first;
+        return row -> first + row * step < share && isNear(rows, row);
+    }
+
+    private boolean isNear(TraceFacts rows, int row) {
+        return rows.overlaps(row, startSecond - reachSeconds, endSecond + reachSeconds);
+    }
+
+    boolean has(TraceFacts rows, int row) {
+        return rows.overlaps(row, startSecond, endSecond);
+    }
+}

@@ -1,0 +1,108 @@
+package io.tempo.querier.facts.scan;
+
+import io.tempo.core.index.facts.HashIndex;
+import io.tempo.core.index.facts.TraceFacts;
+
+import java.io.IOException;
+import java.util.BitSet;
+import java.util.function.IntPredicate;
+
+/**
+ * Tells jobs which traces a diagnosis covers. If a trace lies wholly in one block, a job tests the
+ * filter on it. A <em>split</em> trace may have spans in several blocks, so no job can test it
+ * alone. The query-frontend has tested these traces beforehand, and lists the ones that passed.
+ *
+ * @param filter a TraceQL search; "" selects all traces
+ * @param split all traces that may be split, by the hash of their id and tenant
+ * @param selected the split traces that passed the filter, by the same hash
+ * @param splitWeight how many split traces each selected one represents; above 1 if only a sample
+ *     was tested
+ */
+public record SelectedTraces(
+        ReadWindow extent,
+        String filter,
+        KeyBloomFilter split,
+        HashIndex selected,
+        double splitWeight) {
+    /** Selects all traces of a range, without a filter. */
+    public static SelectedTraces ofAll(ReadWindow extent, KeyBloomFilter split) {
+        return new SelectedTraces(extent, "", split, new HashIndex(0), 1);
+    }
+
+    /** Returns this selection for some of the traces of its extent. */
+    public SelectedTraces in(ReadWindow part) {
+        return new SelectedTraces(part, filter, split, selected, splitWeight);
+    }
+
+    /**
+     * Returns the factor by which to scale up the count of split traces that pass the filter. It is
+     * above 1 if only a sample of them was read, or tested against the filter.
+     */
+    public double weightOfSplit() {
+        return splitWeight / extent.share();
+    }
+
+    /**
+     * Returns whether a trace that may be stored in several blocks has passed the filter. {@code
+     * key} is the hash of its id and tenant.
+     */
+    public boolean selects(long key) {
+        return filter.isEmpty() || selected.find(key) >= 0;
+    }
+
+    /**
+     * The traces of one row group, divided into two sets of row numbers.
+     *
+     * @param whole the traces that have all their spans here, pass the filter and overlap the time
+     *     range
+     * @param fragments the traces that may have spans in other blocks too, including those just
+     *     outside the time range
+     */
+    record Rows(TraceFacts traces, BitSet whole, BitSet fragments) {}
+
+    /**
+     * Divides the traces of a row group into two sets. The first has those that lie wholly in this
+     * block and pass the filter. The second has all that may have spans in other blocks too,
+     * whether they pass the filter or not.
+     */
+    Rows divide(FactSource source) throws IOException {
+        TraceFacts rows = extent.rowsOf(source);
+        IntPredicate isRead = extent.readIn(source, rows);
+        BitSet whole = new BitSet();
+        BitSet fragments = new BitSet();
+        long salt = source.salt();
+        for (int row = 0; row < rows.size(); row++) {
+            if (!isRead.test(row)) {
+                continue;
+            }
+            // Also check for spans whose parent is missing, since one may have arrived after the
+            // Bloom filter "split" was built.
+            if (rows.hasBoundarySpans(row)
+                    || (!split.isEmpty() && split.mayHave(rows.hash(row) + salt))) {
+                fragments.set(row);
+            } else if (extent.has(rows, row)) {
+                whole.set(row);
+            }
+        }
+        if (!filter.isEmpty() && !whole.isEmpty()) {
+            whole.and(source.matching(filter));
+        }
+        return new Rows(rows, whole, fragments);
+    }
+
+    /**
+     * Returns the traces of a row group that pass the filter, divided by whether they may have
+     * spans in other blocks too.
+     */
+    Rows select(FactSource source) throws IOException {
+        Rows rows = divide(source);
+        if (filter.isEmpty()) {
+            return rows;
+        }
+        BitSet fragments = rows.fragments;
+        for (int row = fragments.nextSetBit(0); row >= 0; row = fragments.nextSetBit(row + 1)) {
+            fragments.set(row, selects(rows.traces.hash(row) + source.salt()));
+        }
+        return rows;
+    }
+}

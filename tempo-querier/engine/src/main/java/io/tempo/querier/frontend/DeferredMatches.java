@@ -1,0 +1,129 @@
+package io.tempo.querier.frontend;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.search.TopTraces;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.core.search.TraceOrder;
+import io.tempo.core.search.TracePosition;
+import io.tempo.querier.frontend.split.JoinPlanner;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SourceSlice;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The matches of a search of which scans have given only the positions. A block is sorted by trace
+ * id, so each row group has some of its newest traces, and would read pages for a whole list. If a
+ * block can fill the list, its scans therefore only rank their matches, and further jobs read those
+ * that come first. For the query's thread, except {@link #floorNanos} and {@link #mayGainFrom}.
+ */
+final class DeferredMatches {
+
+    /** A block is expected to fill the list if it seems to have so many times as many matches. */
+    private static final int SURPLUS = 2;
+
+    /** Most pages are read anyway for a longer list. */
+    private static final int MAX_LIMIT = 1000;
+
+    private final SearchTask task;
+
+    /** The positions of all matches, deferred or not. */
+    private final TopTraces ranked;
+
+    /** The deferred matches of each scan that has some. */
+    private final List<SourceSlice> byScan = new ArrayList<>();
+
+    /** The matches of a task, of which {@code read} gets those that are complete. */
+    DeferredMatches(SearchTask task, TopTraces read) {
+        this.task = task;
+        this.ranked =
+                new TopTraces(
+                        task.order(), task.limits().traces(), read::thresholdNanos, Long.MAX_VALUE);
+    }
+
+    /** Returns the scans, changed so that those that share a block may defer their matches. */
+    static List<PlannedJob> allowedIn(List<PlannedJob> scans, SearchTask task) {
+        // Only such a search ends with the block, so streaming clients do not wait long.
+        if (task.order() != TraceOrder.NEWEST
+                || task.canFail()
+                || task.limits().traces() > MAX_LIMIT
+                || !(task.question() instanceof SearchTask.Question.TraceQlQuery)) {
+            return scans;
+        }
+        Map<Integer, SearchTask> tasks = new HashMap<>();
+        return scans.stream().map(scan -> allowedIn(scan, task, tasks)).toList();
+    }
+
+    private static PlannedJob allowedIn(
+            PlannedJob scan, SearchTask task, Map<Integer, SearchTask> tasks) {
+        Job job = scan.job();
+        if (!(job.scope() instanceof Scope.StoredBlock block) || block.meta().totalRecords() < 2) {
+            return scan;
+        }
+        int matches = Math.ceilDiv(SURPLUS * task.limits().traces(), block.meta().totalRecords());
+        SearchTask ranking =
+                tasks.computeIfAbsent(Math.max(SURPLUS, matches), task::withPositionsFrom);
+        return scan.with(ranking);
+    }
+
+    static boolean isAllowedIn(PlannedJob job) {
+        return job.job().task() instanceof SearchTask search && search.positionsFrom() > 0;
+    }
+
+    /** Ranks what a job has found; returns the matches that are complete. */
+    List<TraceMatch> add(PlannedJob job, List<TraceMatch> found) {
+        if (task.limits().traces() > MAX_LIMIT) {
+            return found;
+        }
+        found.forEach(match -> ranked.add(TraceMatch.at(TracePosition.of(match))));
+        Map<Boolean, List<TraceMatch>> deferred =
+                found.stream()
+                        .collect(
+                                Collectors.partitioningBy(
+                                        match -> isAllowedIn(job) && match.spanSets().isEmpty()));
+        if (!deferred.get(true).isEmpty()) {
+            BlockMeta block = job.job().scope().block().orElseThrow();
+            TraceIds ids =
+                    TraceIds.of(deferred.get(true).stream().map(TraceMatch::traceId).toList());
+            byScan.add(SourceSlice.of(job.job().tenant(), block).with(ids));
+        }
+        return deferred.get(false);
+    }
+
+    /** As {@link TopTraces#thresholdNanos}, of all matches. */
+    long floorNanos() {
+        return ranked.thresholdNanos();
+    }
+
+    /** As {@link TopTraces#mayGainFrom(long)}; for any thread. */
+    boolean mayGainFrom(long endNanos) {
+        return ranked.mayGainFrom(endNanos);
+    }
+
+    int size() {
+        return ranked.size();
+    }
+
+    /** A job for each scan whose deferred matches are among the first. */
+    List<PlannedJob> reads() {
+        Set<TraceId> first =
+                ranked.kept().stream()
+                        .map(kept -> kept.best().traceId())
+                        .collect(Collectors.toSet());
+        return byScan.stream()
+                .map(share -> share.with(share.traces().filter(first::contains)))
+                .filter(share -> !share.traces().isEmpty())
+                .map(share -> JoinPlanner.jobOn(task, List.of(share), share.times()))
+                .toList();
+    }
+}

@@ -1,0 +1,206 @@
+package io.tempo.querier.frontend;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.recent.LivePart;
+import io.tempo.core.recent.RecentPart;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.Task;
+import io.tempo.querier.sources.Sources;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * Cuts a query into jobs: one for each live part or group of partitions of the span log, and one
+ * for some neighbouring row groups of each block that overlaps the query's window. Small blocks, of
+ * which there are many until they are compacted, share jobs: each job has its price, whatever it
+ * looks at.
+ */
+final class JobPlanner {
+
+    /** A job of each querier at least so many times, so that they end together. */
+    private static final int JOBS_PER_SLOT = 4;
+
+    /** More row groups than a block can sensibly have; what a meta says beyond is not believed. */
+    private static final int MAX_ROW_GROUPS = 100_000;
+
+    /** A job on less than this is small: there need not be several for each slot. */
+    private static final long SMALL_JOB_BYTES = 1 << 20;
+
+    /** Once a plan has so many jobs, each older block gets only one, which bounds its memory. */
+    private static final int MAX_CUT_JOBS = 50_000;
+
+    private static final Comparator<BlockMeta> NEWEST_FIRST =
+            Comparator.comparingLong(BlockMeta::endNanos).reversed().thenComparing(BlockMeta::blockId);
+
+    private final Task.OfTables<?> task;
+    private final KnownJobs known;
+    private final long targetBytes;
+    private final int mostRowGroups;
+    private final int mostSmallBlocks;
+    private final List<PlannedJob> jobs = new ArrayList<>();
+
+    /** Tells which blocks have shared a job before, as {@link ResultCache#blocksOfResult}. */
+    @FunctionalInterface
+    interface KnownJobs {
+        int blocksOfResult(TenantId tenant, Task.OfTables<?> task, List<BlockMeta> candidates);
+    }
+
+    private JobPlanner(
+            Task.OfTables<?> task, KnownJobs known, long targetBytes, int rowGroups, int slots) {
+        this.known = known;
+        this.task = task;
+        this.targetBytes = targetBytes;
+        this.mostRowGroups = Math.max(1, rowGroups / (slots * JOBS_PER_SLOT));
+        this.mostSmallBlocks = Math.ceilDiv(rowGroups, slots);
+    }
+
+    /**
+     * The jobs of a query, newest first.
+     *
+     * @param targetBytes what a job should look at, at most
+     * @param slots how many scans can be done at a time
+     */
+    static List<PlannedJob> plan(
+            List<Sources> sources, Task.OfTables<?> task, long targetBytes, int slots) {
+        return plan(sources, task, meta -> true, (_, _, _) -> 0, targetBytes, slots);
+    }
+
+    /** Likewise, of the stored blocks only for those that are {@code scanned}. */
+    static List<PlannedJob> plan(
+            List<Sources> sources,
+            Task.OfTables<?> task,
+            Predicate<BlockMeta> scanned,
+            KnownJobs known,
+            long targetBytes,
+            int slots) {
+        Predicate<BlockMeta> needsJob =
+                meta -> meta.overlaps(task.startNanos(), task.endNanos()) && scanned.test(meta);
+        int rowGroups =
+                sources.stream()
+                        .flatMap(each -> each.blocks().stream())
+                        .filter(needsJob)
+                        .mapToInt(JobPlanner::listedRowGroups)
+                        .sum();
+        JobPlanner planner =
+                new JobPlanner(task, known, targetBytes, rowGroups, Math.max(1, slots));
+        for (Sources each : sources) {
+            planner.addRecent(each);
+            planner.addStored(each.tenant(), each.blocks().stream().filter(needsJob).toList());
+        }
+        planner.jobs.sort(PlannedJob.NEWEST_FIRST);
+        return planner.jobs;
+    }
+
+    /** Row groups by the meta alone, so that planning reads no footers. */
+    private static int listedRowGroups(BlockMeta meta) {
+        return Math.clamp(meta.totalRecords(), 1, MAX_ROW_GROUPS);
+    }
+
+    private void addRecent(Sources sources) {
+        TenantId tenant = sources.tenant();
+        for (RecentPart part : sources.recent()) {
+            if (part.startNanos() > task.endNanos() || part.endNanos() < task.startNanos()) {
+                continue;
+            }
+            switch (part) {
+                case LivePart live -> add(tenant, live);
+                case BlockPart block ->
+                        add(
+                                tenant,
+                                block.meta(),
+                                block.rowGroupCount(),
+                                (from, to) -> new Scope.LocalBlock(block, from, to));
+            }
+        }
+        for (Scope.Partitions partitions : sources.partitions()) {
+            // Whatever the window is: spans may come late, so nobody but a live-store knows.
+            jobs.add(PlannedJob.of(partitions, tenant, task));
+        }
+    }
+
+    private void addStored(TenantId tenant, List<BlockMeta> blocks) {
+        List<BlockMeta> whole = new ArrayList<>();
+        for (BlockMeta meta : blocks.stream().sorted(NEWEST_FIRST).toList()) {
+            if (listedRowGroups(meta) == 1) {
+                whole.add(meta);
+            } else if (jobs.size() >= MAX_CUT_JOBS) {
+                Scope all = new Scope.StoredBlock(meta, 0, listedRowGroups(meta));
+                jobs.add(PlannedJob.of(new Job(tenant, task, all)));
+            } else {
+                add(
+                        tenant,
+                        meta,
+                        listedRowGroups(meta),
+                        (from, to) -> new Scope.StoredBlock(meta, from, to));
+            }
+        }
+        addWhole(tenant, whole);
+    }
+
+    private void add(TenantId tenant, LivePart live) {
+        Job job = new Job(tenant, task, new Scope.Live(live));
+        String place = live.blockId().toString();
+        jobs.add(new PlannedJob(job, place, live.startNanos(), live.endNanos()));
+    }
+
+    /** Jobs on blocks that are not cut. Those that share one are neighbours in time. */
+    private void addWhole(TenantId tenant, List<BlockMeta> blocks) {
+        for (int from = 0; from < blocks.size(); ) {
+            List<BlockMeta> rest = blocks.subList(from, blocks.size());
+            int cached = known.blocksOfResult(tenant, task, rest);
+            int count = cached > 0 ? cached : groupSize(tenant, rest);
+            jobs.add(jobOn(tenant, rest.subList(0, count)));
+            from += count;
+        }
+    }
+
+    /** How many of the first blocks fit in a job. It ends before those with a known result. */
+    private int groupSize(TenantId tenant, List<BlockMeta> blocks) {
+        long bytes = blocks.getFirst().size();
+        for (int count = 1; count < blocks.size(); count++) {
+            bytes += blocks.get(count).size();
+            List<BlockMeta> rest = blocks.subList(count, blocks.size());
+            if (!fits(count + 1, bytes) || known.blocksOfResult(tenant, task, rest) > 0) {
+                return count;
+            }
+        }
+        return blocks.size();
+    }
+
+    private boolean fits(int blocks, long bytes) {
+        return bytes <= targetBytes
+                && blocks <= (bytes <= SMALL_JOB_BYTES ? mostSmallBlocks : mostRowGroups);
+    }
+
+    private PlannedJob jobOn(TenantId tenant, List<BlockMeta> blocks) {
+        if (blocks.size() == 1) {
+            Scope block = new Scope.StoredBlock(blocks.getFirst(), 0, 1);
+            return PlannedJob.of(new Job(tenant, task, block));
+        }
+        return new PlannedJob(
+                new Job(tenant, task, new Scope.Places(List.of(), blocks)),
+                Scope.Places.name(blocks),
+                blocks.stream().mapToLong(BlockMeta::startNanos).min().orElseThrow(),
+                blocks.stream().mapToLong(BlockMeta::startsByNanos).max().orElseThrow());
+    }
+
+    private interface ScopeOfRowGroups {
+        Scope of(int from, int to);
+    }
+
+    private void add(TenantId tenant, BlockMeta meta, int rowGroups, ScopeOfRowGroups scope) {
+        long bytesPerRowGroup = Math.max(1, meta.size() / Math.max(1, rowGroups));
+        int step = Math.clamp(targetBytes / bytesPerRowGroup, 1, mostRowGroups);
+        for (int from = 0; from < rowGroups; from += step) {
+            int to = Math.min(rowGroups, from + step);
+            jobs.add(PlannedJob.of(new Job(tenant, task, scope.of(from, to))));
+        }
+    }
+}

@@ -1,0 +1,180 @@
+package io.tempo.querier.frontend;
+
+import io.tempo.core.config.QueryFrontendConfig;
+import io.tempo.core.index.IndexStore;
+import io.tempo.core.memory.MemoryAccount;
+import io.tempo.core.memory.QueryMemory;
+import io.tempo.core.search.TagNames;
+import io.tempo.core.search.TagValues;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.querier.frontend.context.QueryContext;
+import io.tempo.querier.frontend.context.QueryTimeoutException;
+import io.tempo.querier.frontend.context.QueryWork;
+import io.tempo.querier.frontend.queue.FrontendMetrics;
+import io.tempo.querier.frontend.queue.JobQueue;
+import io.tempo.querier.frontend.queue.QueueFullException;
+import io.tempo.querier.frontend.split.SharedJoins;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.SpanFilter;
+import io.tempo.querier.job.TagNamesTask;
+import io.tempo.querier.job.TagValuesTask;
+import io.tempo.querier.sources.RecentSource;
+import io.tempo.querier.sources.SourceOpener;
+
+import java.time.Clock;
+import java.time.Duration;
+
+/**
+ * Answers queries: cuts each into jobs, lets queriers do them, and merges what they find. Calls
+ * block until the answer is there. Thread-safe.
+ *
+ * <p>All calls throw {@link QueueFullException}, {@link QueryTimeoutException}, {@link
+ * java.util.concurrent.CancellationException}, {@link
+ * io.tempo.core.search.AnswerTooLargeException}, {@link
+ * io.tempo.core.memory.MemoryRefusedException}, and {@link
+ * io.tempo.core.traceql.engine.TraceQlEvaluationException} if that is how the query ends.
+ */
+public final class QueryFrontend {
+
+    private final QuerySession.Services services;
+    private final TraceLookup traces;
+    private final SharedJoins joins;
+
+    /**
+     * Where the spans are.
+     *
+     * @param compactedBlocksReadable how long after its compaction a block is still looked into for
+     *     traces by id: until then a list of blocks may not have its replacement yet
+     */
+    public record Stores(
+            RecentSource recent,
+            BlockList blocks,
+            IndexStore indexes,
+            Duration compactedBlocksReadable) {}
+
+    /** A frontend whose jobs go to a queue, with the memory of all queries of the process. */
+    public QueryFrontend(
+            Stores stores,
+            ResultCache cache,
+            JobQueue queue,
+            QueryFrontendConfig config,
+            QueryMemory memory,
+            FrontendMetrics metrics,
+            Clock clock) {
+        this.services =
+                new QuerySession.Services(
+                        new SourceOpener(stores.recent, stores.blocks, stores.indexes.blocks(), clock),
+                        stores.indexes,
+                        cache,
+                        queue,
+                        memory,
+                        config,
+                        new QueryJournal(config, metrics));
+        this.joins = new SharedJoins(memory.pool());
+        this.traces = new TraceLookup(queue, stores.compactedBlocksReadable, clock);
+    }
+
+    /** The traces that match, in the order of the search. */
+    public SearchAnswer search(QueryContext query, SearchTask task, PartialAnswers<SearchAnswer> partial)
+            throws InterruptedException {
+        return answer(
+                query,
+                session -> new SearchRun(session, task, SearchPage.FIRST, partial).run(false));
+    }
+
+    /** Likewise, one page of them, and where the next one begins. */
+    public SearchAnswer search(
+            QueryContext query,
+            SearchTask task,
+            SearchPage page,
+            PartialAnswers<SearchAnswer> partial)
+            throws InterruptedException {
+        return answer(query, session -> new SearchRun(session, task, page, partial).run(true));
+    }
+
+    /** Makes an answer of the diagnosis, whose queries all see the data as it was at one moment. */
+    public <T> T diagnose(QueryContext query, DiagnosisQueries.Answering<T> answering)
+            throws InterruptedException {
+        return answer(
+                query, session -> answering.answer(new DiagnosisQueries(session, traces, joins)));
+    }
+
+    /** The series of a metrics query. */
+    public MetricsAnswer metrics(
+            QueryContext query,
+            SeriesTask task,
+            int maxSeries,
+            PartialAnswers<MetricsAnswer> partial)
+            throws InterruptedException {
+        return answer(query, session -> new SeriesMerger(session, new DiagnosisQueries(session, traces, joins), task, maxSeries).answer(partial));
+    }
+
+    /**
+     * What is found of tags so far.
+     *
+     * @param <C> what collects it
+     */
+    public record TagAnswer<C>(C found, QueryWork work) {}
+
+    /** Keys of attributes. They are partial if too many blocks would have to be scanned. */
+    public TagAnswer<TagNames> tagNames(
+            QueryContext query, TagNamesTask task, PartialAnswers<TagAnswer<TagNames>> partial)
+            throws InterruptedException {
+        return answer(query, session -> TagMerger.answer(session, TagMerger.of(task), ScanBudget.OF_TAGS, partial));
+    }
+
+    /** Values of a tag. They are partial if too many blocks would have to be scanned. */
+    public TagAnswer<TagValues> tagValues(
+            QueryContext query, TagValuesTask task, PartialAnswers<TagAnswer<TagValues>> partial)
+            throws InterruptedException {
+        return tagValues(query, task, ScanBudget.OF_TAGS, partial);
+    }
+
+    TagAnswer<TagValues> tagValues(
+            QueryContext query,
+            TagValuesTask task,
+            ScanBudget budget,
+            PartialAnswers<TagAnswer<TagValues>> partial)
+            throws InterruptedException {
+        return answer(
+                query, session -> TagMerger.answer(session, TagMerger.of(task), budget, partial));
+    }
+
+    /**
+     * The spans that match of a trace, from all sources that hold fragments of it. Unless its limit
+     * is at most {@link #maxWholeTraceBytes}, a large trace comes in {@linkplain TraceAnswer#rest
+     * pages}.
+     */
+    public TraceAnswer findTrace(QueryContext query, TraceQuery trace, SpanFilter filter)
+            throws InterruptedException {
+        return answer(query, session -> traces.find(session, trace, filter));
+    }
+
+    /** The outline of a trace, as {@link TraceLookup#outline}. */
+    public TraceLookup.Outlined outline(
+            QueryContext query, TraceQuery trace, SpanFilter filter, int maxSpans)
+            throws InterruptedException {
+        return answer(query, session -> traces.outline(session, trace, filter, maxSpans));
+    }
+
+    private <T> T answer(QueryContext query, QuerySession.Answering<T> answering)
+            throws InterruptedException {
+        return QuerySession.answer(query, services, answering);
+    }
+
+    /** The encoded size of the largest trace that one answer can hold. */
+    public long maxWholeTraceBytes() {
+        return TraceLookup.maxWholeBytes(maxAnswerBytes());
+    }
+
+    /** The memory for all answers, for those that are made without a query. */
+    public MemoryAccount answerBudget() {
+        return services.memory().answers();
+    }
+
+    /** The most memory that one answer may take. */
+    public long maxAnswerBytes() {
+        return services.memory().maxAnswerBytes();
+    }
+}

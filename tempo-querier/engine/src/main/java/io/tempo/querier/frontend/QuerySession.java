@@ -1,0 +1,476 @@
+package io.tempo.querier.frontend;
+
+import com.google.common.collect.Lists;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.config.QueryFrontendConfig;
+import io.tempo.core.index.IndexStore;
+import io.tempo.core.memory.MemoryCategory;
+import io.tempo.core.memory.MemoryRefusedException;
+import io.tempo.core.memory.QueryAccount;
+import io.tempo.core.memory.QueryMemory;
+import io.tempo.core.memory.Reservation;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.recent.RecentPart;
+import io.tempo.core.search.AnswerTooLargeException;
+import io.tempo.querier.frontend.context.Explanation;
+import io.tempo.querier.frontend.context.QueryContext;
+import io.tempo.querier.frontend.context.QueryWork;
+import io.tempo.querier.frontend.index.BlockSelection;
+import io.tempo.querier.frontend.index.BlockSelector;
+import io.tempo.querier.frontend.index.DayFileSums;
+import io.tempo.querier.frontend.queue.JobQueue;
+import io.tempo.querier.frontend.queue.QueueFullException;
+import io.tempo.querier.job.FactTask;
+import io.tempo.querier.job.JobFeature;
+import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.JoinTask;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.Task;
+import io.tempo.querier.sources.SourceOpener;
+import io.tempo.querier.sources.Sources;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * One query being answered: the data as it was when the query began, its place in the queue, and
+ * the memory that its answer takes, which is given back when the client has the answer. For one
+ * thread.
+ */
+final class QuerySession implements AutoCloseable {
+
+    /** How often a query begins, at most, because blocks were deleted before it had read them. */
+    private static final int MOST_BEGINNINGS = 5;
+
+    private static final QueryRun.Progress NOTHING = new QueryRun.Progress(0, 0, JobWork.NONE);
+
+    private final QueryContext query;
+    private final Services services;
+    private final SourceOpener opener;
+    private final JobQueue.Admission admission;
+    private final QueryAccount account;
+    private final Reservation answerMemory;
+    private final Reservation planMemory;
+    private final SessionIndexJobs indexJobs;
+    private final List<Sources> sources = new ArrayList<>();
+    private final TreeSet<String> missing = new TreeSet<>();
+    private final TreeSet<String> overBudget = new TreeSet<>();
+    private final Set<UUID> notDeleted = new HashSet<>();
+    private int beginnings = 1;
+    private QueryRun.Progress ended = NOTHING;
+    private QueryRun running;
+    private int retried;
+    private int mergedJobs;
+    private long held;
+    private long maxBytes;
+    private Throwable failure;
+
+    /** What all queries of a frontend share. */
+    record Services(
+            SourceOpener opener,
+            IndexStore indexes,
+            ResultCache cache,
+            JobQueue queue,
+            QueryMemory memory,
+            QueryFrontendConfig config,
+            QueryJournal journal) {}
+
+    private QuerySession(QueryContext query, Services services) {
+        this.query = query;
+        this.services = services;
+        this.opener = services.opener;
+        this.admission = services.queue.admit(query.tenantName());
+        this.account = services.memory.open(query.tenantName());
+        this.answerMemory = account.reserve(MemoryCategory.ANSWER);
+        this.planMemory = account.reserve(MemoryCategory.ANSWER);
+        this.maxBytes = services.memory.maxAnswerBytes();
+        this.indexJobs = new SessionIndexJobs(this, services, account);
+    }
+
+    private void openSources() throws InterruptedException {
+        for (TenantId tenant : query.tenants()) {
+            sources.add(opener.open(tenant));
+        }
+        query.explanation().opened(sources);
+    }
+
+    /** Finds an answer in the data as it was at one moment. */
+    @FunctionalInterface
+    interface Answering<T> {
+        T answer(QuerySession session) throws InterruptedException;
+    }
+
+    /**
+     * Answers the query. If blocks are deleted before they are read, all is found anew in what
+     * there is then.
+     *
+     * @throws QueueFullException if the tenant has too many queries already
+     */
+    static <T> T answer(QueryContext query, Services services, Answering<T> answering)
+            throws InterruptedException {
+        try (QuerySession session = new QuerySession(query, services)) {
+            return session.answer(answering);
+        }
+    }
+
+    private <T> T answer(Answering<T> answering) throws InterruptedException {
+        while (true) {
+            try {
+                openSources();
+                return answering.answer(this);
+            } catch (BlocksGoneException e) {
+                beginAnew("a block was deleted");
+                for (TenantId tenant : query.tenants()) {
+                    notDeleted.addAll(opener.lookFor(tenant, e.blocks()));
+                }
+            } catch (UnsupportedJobException e) {
+                if (beginnings >= MOST_BEGINNINGS) {
+                    failure = e;
+                    throw e;
+                }
+                beginAnew("no querier supported a job");
+            } catch (RuntimeException | Error | InterruptedException e) {
+                failure = e;
+                throw e;
+            }
+        }
+    }
+
+    private void beginAnew(String reason) {
+        closeSources();
+        missing.clear();
+        overBudget.clear();
+        ended = new QueryRun.Progress(0, 0, JobWork.NONE.plusSteps(ended.work().steps()));
+        ranAgain(reason);
+        beginnings++;
+    }
+
+    /** Whether the answer has to do without a block that lacks objects. */
+    private boolean isIncomplete(UUID block) {
+        return beginnings == MOST_BEGINNINGS
+                || notDeleted.contains(block)
+                || opener.isIncomplete(block);
+    }
+
+    private void closeSources() {
+        sources.forEach(Sources::close);
+        sources.clear();
+    }
+
+    List<Sources> sources() {
+        return sources;
+    }
+
+    QueryContext query() {
+        return query;
+    }
+
+    /** Whether jobs that require a feature may be planned: a connected querier has it. */
+    boolean queriersSupport(JobFeature feature) {
+        return services.queue.supports(feature);
+    }
+
+    QueryFrontendConfig config() {
+        return services.config;
+    }
+
+    /** The stored blocks of all its tenants. */
+    List<BlockMeta> blocks() {
+        return sources.stream().flatMap(each -> each.blocks().stream()).toList();
+    }
+
+    /** The recent data of all its tenants. */
+    List<RecentPart> recent() {
+        return sources.stream().flatMap(each -> each.recent().stream()).toList();
+    }
+
+    BlockSelector selector() {
+        return new BlockSelector(services.indexes, indexJobs);
+    }
+
+    /** Reads the sums that day files have of the stored blocks of a tenant. */
+    DayFileSums dayFileSums(Sources ofTenant) {
+        return new DayFileSums(services.indexes, indexJobs, ofTenant.tenant(), ofTenant.blocks());
+    }
+
+    /** The stored blocks in the window of a task, without what indexes exclude. */
+    BlockSelection select(Task.OfTables<?> task) throws InterruptedException {
+        return selector().select(blocks(), task);
+    }
+
+    /** The jobs that indexes have left, in the order that they have without indexes. */
+    List<PlannedJob> jobs(Task.OfTables<?> task, BlockSelection selection) {
+        query.explanation().indexed(selection.use());
+        return JobPlanner.plan(
+                        sources,
+                        task,
+                        selection::isScanned,
+                        services.cache::blocksOfResult, targetBytes(task),
+                        services.queue.scanSlots())
+                .stream()
+                .flatMap(job -> selection.cut(job).stream())
+                .toList();
+    }
+
+    /** Jobs on recent data, for traces of which spans have arrived since a moment. */
+    List<PlannedJob> arrivals(SearchTask task) {
+        List<PlannedJob> jobs = new ArrayList<>();
+        for (Sources each : sources) {
+            Sources.Arrivals arrivals = each.since(task.since());
+            jobs.addAll(
+                    JobPlanner.plan(
+                            List.of(arrivals.places()),
+                            task.among(arrivals.traces()),
+                            targetBytes(task), services.queue.scanSlots()));
+        }
+        return jobs;
+    }
+
+    /** The same jobs by the true times of their data, newest first. */
+    List<PlannedJob> newestFirst(Task.OfTables<?> task, BlockSelection selection) {
+        return jobs(task, selection).stream()
+                .map(selection::withTrueEnd)
+                .sorted(PlannedJob.NEWEST_FIRST)
+                .toList();
+    }
+
+    private long targetBytes(Task<?> task) {
+        return counts(task)
+                ? config().metrics().targetBytesPerJob()
+                : config().search().targetBytesPerJob();
+    }
+
+    private static boolean counts(Task<?> task) {
+        return task instanceof SeriesTask || task instanceof FactTask || task instanceof JoinTask;
+    }
+
+    /** Runs as many jobs at a time as is configured for the kind of their task. */
+    void run(Task<?> task, List<PlannedJob> jobs, Merger merger, Consumer<QueryRun> progressed)
+            throws InterruptedException {
+        int concurrency =
+                counts(task) ? config().metrics().concurrentJobs() : config().search().concurrentJobs();
+        run(jobs, merger, concurrency, progressed);
+    }
+
+    /**
+     * Runs jobs, or takes their results from the cache, until all are merged.
+     *
+     * @param concurrency jobs at a time
+     * @param progressed as for {@link QueryRun#await}
+     */
+    private void run(
+            List<PlannedJob> jobs, Merger merger, int concurrency, Consumer<QueryRun> progressed)
+            throws InterruptedException {
+        CachedJobs cached = new CachedJobs(services.cache, merger, query.explanation());
+        int attempts = Math.max(1, config().maxRetries());
+        run(
+                new QueryRun.Plan(jobs, merger, cached::find, concurrency, attempts, this::isIncomplete),
+                cached,
+                progressed);
+        List<PlannedJob> again = cached.insufficient();
+        if (!again.isEmpty()) {
+            ranAgain("a cached result had too few traces");
+            run(
+                    new QueryRun.Plan(
+                            again, merger, _ -> Optional.empty(), concurrency, attempts, this::isIncomplete),
+                    cached,
+                    progressed);
+        }
+    }
+
+    /** Runs jobs that ask for traces by their ids, or that prepare or complete a search. */
+    void runInOrder(List<PlannedJob> jobs, Merger results) throws InterruptedException {
+        if (jobs.isEmpty()) {
+            return;
+        }
+        int concurrency = config().search().concurrentJobs();
+        if (jobs.getFirst().job().task() instanceof Task.OfTraces) {
+            int shards = config().traceById().concurrentShards();
+            concurrency = shards == 0 ? Integer.MAX_VALUE : shards;
+        }
+        run(jobs, results, concurrency, _ -> {});
+    }
+
+    /**
+     * Runs index jobs. They are left out of the query's progress and of {@code explain}, whose jobs
+     * tell how much of the data is scanned.
+     */
+    void runUncounted(List<PlannedJob> jobs, int concurrency, Merger results) throws InterruptedException {
+        int attempts = Math.max(1, config().maxRetries());
+        QueryRun.Plan plan = new QueryRun.Plan(jobs, results, _ -> Optional.empty(), concurrency, attempts, this::isIncomplete);
+        QueryRun run = new QueryRun(plan, services.queue, query, Explanation.NONE, account);
+        try {
+            run.await(admission, results::merge, () -> {});
+        } finally {
+            retried += run.retried();
+        }
+    }
+
+    private void run(QueryRun.Plan plan, CachedJobs cached, Consumer<QueryRun> progressed)
+            throws InterruptedException {
+        QueryRun run = new QueryRun(plan, services.queue, query, account);
+        running = run;
+        try {
+            run.await(
+                    admission,
+                    (job, result) -> {
+                        mergedJobs++;
+                        cached.beforeMerge(job, result);
+                        plan.merger().merge(job, result);
+                        hold(plan.merger().memoryBytes());
+                    },
+                    () -> progressed.accept(run));
+        } finally {
+            // What it has merged may be large: only numbers are kept.
+            ended = plus(ended, run.progress());
+            retried += run.retried();
+            running = null;
+        }
+    }
+
+    private static QueryRun.Progress plus(QueryRun.Progress a, QueryRun.Progress b) {
+        TreeSet<String> unreadable = new TreeSet<>(a.work().unreadable());
+        unreadable.addAll(b.work().unreadable());
+        return new QueryRun.Progress(
+                a.jobs() + b.jobs(),
+                a.completedJobs() + b.completedJobs(),
+                a.work().plus(b.work()).withUnreadable(List.copyOf(unreadable)));
+    }
+
+    /** Notes for {@code explain} that work is repeated. */
+    void ranAgain(String reason) {
+        ended = plus(ended, new QueryRun.Progress(0, 0, JobWork.NONE.ranAgain(reason)));
+    }
+
+    /** Notes something that the answer is without. */
+    void lacks(String what) {
+        missing.add(what);
+    }
+
+    /**
+     * Marks the response as partial because the query has reached its scan budget.
+     *
+     * @param jobs planned but not run; they count as not completed
+     */
+    void leftOut(int jobs, String reason) {
+        ended = plus(ended, new QueryRun.Progress(jobs, 0, JobWork.NONE));
+        overBudget.add(reason);
+    }
+
+    /** The most memory that the answer may take. */
+    long maxBytes() {
+        return maxBytes;
+    }
+
+    /** Lets the answer exceed the usual limit, if other answers leave room for that. */
+    void allowLargeAnswer() {
+        maxBytes = services.memory.maxSoleAnswerBytes();
+    }
+
+    /**
+     * Says how much memory the answer takes by now.
+     *
+     * @throws AnswerTooLargeException if no answer may take so much
+     * @throws MemoryRefusedException if the answers of other queries take the rest
+     */
+    void hold(long bytes) {
+        hold(bytes, maxBytes());
+    }
+
+    /**
+     * Likewise.
+     *
+     * @param most what this answer may take instead of {@link #maxBytes}
+     */
+    void hold(long bytes, long most) {
+        if (bytes <= held) {
+            return;
+        }
+        if (bytes > most) {
+            throw new AnswerTooLargeException(
+                    "the response exceeds the memory limit of "
+                            + most
+                            + " bytes per query: ask for fewer traces, fewer"
+                            + " spans of each, or fewer series");
+        }
+        if (!answerMemory.awaitAnswer(bytes, query::check)) {
+            throw MemoryRefusedException.overloaded(
+                    "the responses of other queries use all memory available to this tenant");
+        }
+        held = bytes;
+    }
+
+    /** The most memory for {@link #holdPlan}. */
+    long maxPlanBytes() {
+        return services.memory.maxSoleAnswerBytes() - services.memory.maxAnswerBytes();
+    }
+
+    /** Says how much memory the lists of traces in the query's jobs take. */
+    void holdPlan(long bytes) {
+        if (!planMemory.awaitAnswer(bytes, query::check)) {
+            throw MemoryRefusedException.overloaded("there is no memory for the ids of split traces");
+        }
+    }
+
+    /** How many jobs have had a result so far, including cached ones. */
+    int mergedJobs() {
+        return mergedJobs;
+    }
+
+    /** What was done so far. */
+    QueryWork work() {
+        QueryRun.Progress all = running == null ? ended : plus(ended, running.progress());
+        TreeSet<String> unreadable = new TreeSet<>(missing);
+        sources.forEach(s -> unreadable.addAll(s.missing()));
+        unreadable.addAll(all.work().unreadable());
+        boolean hasFailedReads = !unreadable.isEmpty();
+        unreadable.addAll(overBudget);
+        return new QueryWork(
+                all.jobs(),
+                all.completedJobs(),
+                sources.stream().mapToInt(s -> s.blocks().size()).sum(),
+                sources.stream()
+                        .flatMap(s -> s.blocks().stream())
+                        .mapToLong(meta -> meta.size())
+                        .sum(),
+                all.work().withUnreadable(List.copyOf(unreadable)),
+                hasFailedReads);
+    }
+
+    /** In one form or another the answer is in memory until the client has it. */
+    private void releaseAnswer() {
+        // Only the reservation outlives the session.
+        Reservation memory = answerMemory;
+        if (failure == null) {
+            query.answered().whenComplete((_, _) -> memory.close());
+        } else {
+            memory.close();
+        }
+    }
+
+    @Override
+    public void close() {
+        try {
+            QueryWork work = work();
+            query.usedMemory(account.peakBytes());
+            query.explanation().ended(query, work);
+            services.journal.ended(query, work, retried, failure);
+        } finally {
+            closeSources();
+            releaseAnswer();
+            planMemory.close();
+            indexJobs.close();
+            account.close();
+            admission.close();
+        }
+    }
+}

@@ -1,0 +1,251 @@
+package io.tempo.querier.frontend;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.stats.ConcurrentStatsCounter;
+import com.github.benmanes.caffeine.cache.stats.StatsCounter;
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.block.BlockIdentity;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.search.Stripes;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.storage.blocks.CacheMetrics;
+import io.tempo.querier.job.CachedResult;
+import io.tempo.querier.job.FactTask;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JoinTask;
+import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.job.Task;
+import io.tempo.querier.job.TraceSubset;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * The results of jobs on stored blocks, within a number of bytes. Blocks never change, so a query
+ * that is repeated, also with a window that has moved on, scans only new blocks and those at the
+ * window's edges. Thread-safe.
+ *
+ * <p>It has results of live blocks only: they are removed before a change of the block list
+ * returns. A redaction waits until every frontend has seen that change, so none of its traces stay
+ * here. A frontend whose polls fail cannot see it, and drops all results once its list is outdated.
+ */
+public final class ResultCache {
+
+    /** Of a key, an entry and the cache's node, without the answer, the question and the blocks. */
+    private static final int ENTRY_BYTES = 500;
+
+    private static final int BLOCK_BYTES = 72;
+
+    /** A result that takes more than this part of the cache is not kept. */
+    private static final int MAX_ENTRY_PART = 8;
+
+    private final BlockList blocks;
+    private final StatsCounter stats = new ConcurrentStatsCounter();
+    private final Cache<Key, Entry> entries;
+    private volatile long maxBytes;
+
+    /** A question, and where a job's data begins. */
+    private record Key(TenantId tenant, Object question, BlockIdentity block, int rowGroup) {}
+
+    /**
+     * The data of a job.
+     *
+     * @param toRowGroup the one after the last; 0 for several blocks, which are read whole
+     */
+    private record Data(List<BlockIdentity> blocks, int fromRowGroup, int toRowGroup) {
+
+        static Data of(Scope scope) {
+            if (scope instanceof Scope.LocalBlock(BlockPart part, int from, int to)) {
+                return new Data(List.of(part.meta().identity()), from, to);
+            }
+            if (scope instanceof Scope.Shares all) {
+                return new Data(
+                        all.shares().stream()
+                                .flatMap(share -> of(share.source()).blocks.stream())
+                                .toList(),
+                        0,
+                        0);
+            }
+            return scope instanceof Scope.StoredBlock(BlockMeta meta, int from, int to, _)
+                    ? new Data(List.of(meta.identity()), from, to)
+                    : new Data(identities(((Scope.Places) scope).blocks()), 0, 0);
+        }
+
+        Key key(Job job) {
+            return new Key(job.tenant(), questionOf(job), blocks.getFirst(), fromRowGroup);
+        }
+    }
+
+    private record Entry(Data data, CachedResult result, int bytes) {}
+
+    private ResultCache(BlockList blocks, long maxBytes) {
+        this.blocks = blocks;
+        this.maxBytes = maxBytes;
+        this.entries =
+                Caffeine.newBuilder()
+                        .maximumWeight(maxBytes)
+                        .weigher((Key _, Entry entry) -> entry.bytes)
+                        .recordStats(() -> stats)
+                        .executor(Runnable::run)
+                        .build();
+    }
+
+    /**
+     * A cache for the blocks of a list.
+     *
+     * @param maxBytes 0 keeps nothing
+     */
+    public static ResultCache of(BlockList blocks, long maxBytes) {
+        ResultCache cache = new ResultCache(blocks, maxBytes);
+        blocks.onRemoval(cache::removeDeadBlocks);
+        return cache;
+    }
+
+    /** Sets the limit, and evicts what exceeds it. */
+    public void resize(long bytes) {
+        maxBytes = bytes;
+        entries.policy().eviction().orElseThrow().setMaximum(bytes);
+    }
+
+    /** Measures it under the role that Tempo's cache of search jobs has. */
+    public void bindMetrics(MeterRegistry registry) {
+        new CacheMetrics(registry).bind("frontend-search", entries);
+    }
+
+    /** The result of a job, if it is known. */
+    Optional<CachedResult> get(Job job) {
+        Task<?> task = job.task();
+        if (!isCached(job)) {
+            return Optional.empty();
+        }
+        Data data = Data.of(job.scope());
+        Entry entry = entries.asMap().get(data.key(job));
+        if (entry == null || !entry.data.equals(data) || !entry.result.holdsFor(task)) {
+            stats.recordMisses(1);
+            return Optional.empty();
+        }
+        stats.recordHits(1);
+        return Optional.of(entry.result);
+    }
+
+    /**
+     * How many of some blocks, from the first on, a known result covers; 0 if there is none. They
+     * should share a job again, however the planner would group them now.
+     */
+    int blocksOfResult(TenantId tenant, Task.OfTables<?> task, List<BlockMeta> candidates) {
+        Key key = new Key(tenant, task.key(), candidates.getFirst().identity(), 0);
+        Entry entry = task.isCacheable() ? entries.asMap().get(key) : null;
+        if (entry == null || !entry.result.holdsFor(task)) {
+            return 0;
+        }
+        int count = Math.min(entry.data.blocks.size(), candidates.size());
+        return entry.data.blocks.equals(identities(candidates.subList(0, count))) ? count : 0;
+    }
+
+    /** Keeps a result if it is complete; the arguments are as for {@link CachedResult}. */
+    void put(Job job, JobResult result, long floorNanos) {
+        Task<?> task = job.task();
+        if (!isCached(job) || !result.work().unreadable().isEmpty()) {
+            return;
+        }
+        Data data = Data.of(job.scope());
+        Key key = data.key(job);
+        CachedResult cached = new CachedResult(task, result, floorNanos);
+        long bytes =
+                ENTRY_BYTES
+                        + key.question.toString().length()
+                        + (long) BLOCK_BYTES * data.blocks.size()
+                        + cached.memoryBytes();
+        if (bytes > Math.min(Integer.MAX_VALUE, maxBytes / MAX_ENTRY_PART)) {
+            return;
+        }
+        Entry entry = new Entry(data, cached, (int) bytes);
+        entries.put(key, entry);
+        // Checked afterwards: a removal either finds the entry, or has changed the list by now.
+        if (!isLive(job.tenant(), entry)) {
+            entries.asMap().remove(key, entry);
+        }
+    }
+
+    /** A result holds only for the traces that its job had; a digest stands for their ids. */
+    private static Object questionOf(Job job) {
+        Object question =
+                switch (job.task()) {
+                    case Task.OfTables<?> task -> task.key();
+                    case FactTask task -> task.key();
+                    case JoinTask task -> task.key();
+                    default -> job.task();
+                };
+        if (job.scope() instanceof Scope.StoredBlock block
+                && !block.stripes().equals(Stripes.ALL)) {
+            question = List.of(question, block.stripes());
+        }
+        if (job.subset().equals(TraceSubset.ALL) && !(job.scope() instanceof Scope.Shares)) {
+            return question;
+        }
+        Hasher traces = Hashing.sha256().newHasher().putBytes(job.subset().without().toBytes());
+        if (job.scope() instanceof Scope.Shares all) {
+            for (SourceSlice share : all.shares()) {
+                traces.putInt(share.traces().size()).putBytes(share.traces().toBytes());
+            }
+        }
+        return List.of(question, traces.hash());
+    }
+
+    private boolean isCached(Job job) {
+        return maxBytes > 0
+                && (job.task() instanceof Task.OfTables<?> task
+                        ? task.isCacheable()
+                        : job.task() instanceof Task.FindSplit
+                                || job.task() instanceof FactTask
+                                || job.task() instanceof JoinTask)
+                && isOfBlocks(job.scope())
+                && blocks.isCurrent(job.tenant());
+    }
+
+    /** A local block shares its results with a stored copy of the same identity. */
+    private static boolean isOfBlocks(Scope scope) {
+        return scope instanceof Scope.Shares all
+                ? all.shares().stream().allMatch(share -> isOfBlocks(share.source()))
+                : scope instanceof Scope.LocalBlock || scope.isStored();
+    }
+
+    private void removeDeadBlocks(Set<TenantId> tenants) {
+        entries.asMap()
+                .forEach(
+                        (key, entry) -> {
+                            if (tenants.contains(key.tenant) && !isLive(key.tenant, entry)) {
+                                entries.invalidate(key);
+                            }
+                        });
+    }
+
+    private boolean isLive(TenantId tenant, Entry entry) {
+        return blocks.isCurrent(tenant)
+                && entry.data.blocks.stream()
+                        .map(BlockIdentity::blockId)
+                        .allMatch(blocks.blocks(tenant)::isLive);
+    }
+
+    private static List<BlockIdentity> identities(List<BlockMeta> metas) {
+        return metas.stream().map(BlockMeta::identity).toList();
+    }
+
+    /** The blocks of which it has results. */
+    List<UUID> blocks() {
+        return entries.asMap().values().stream()
+                .flatMap(e -> e.data.blocks.stream())
+                .map(BlockIdentity::blockId)
+                .toList();
+    }
+}

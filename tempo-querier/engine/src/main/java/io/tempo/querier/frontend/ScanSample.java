@@ -1,0 +1,278 @@
+package io.tempo.querier.frontend;
+
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
+import com.google.common.collect.Range;
+import com.google.common.collect.Sets;
+import com.google.common.math.LongMath;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.facts.ErrorBursts;
+import io.tempo.core.index.facts.TraceTimes;
+import io.tempo.core.traceql.metrics.MetricsPlan;
+import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.job.BlockSize;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SourceSlice;
+
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.ToDoubleFunction;
+
+/**
+ * A sample of the scans of a metrics query, for the hint {@code scan_traces}. The scans of stored
+ * blocks are drawn evenly over time, with at least one for each interval, and their series are
+ * scaled up to the traces of all scans in the interval ({@link SourceTimes}). Recent data is
+ * scanned completely, and so are the blocks with the largest bursts of errors, or at the time that
+ * {@code compare} selects.
+ */
+final class ScanSample {
+    /** The most scans that are drawn, besides those for intervals that would have none. */
+    private static final int MAX_SCANS = 200;
+
+    /** The most scans of blocks with bursts of errors. */
+    private static final int MAX_BURST_SCANS = 100;
+
+    private static final long SECOND = 1_000_000_000;
+
+    private final TimeAxis axis;
+    private final SourceTimes times;
+    private final List<PlannedJob> scans;
+
+    /** The blocks that are read completely, and so neither represent others nor are represented. */
+    private final Set<UUID> bursts;
+
+    private final List<PlannedJob> stored;
+    private final Set<PlannedJob> drawn = Sets.newIdentityHashSet();
+
+    /** By interval, the traces of all scans of stored blocks, and of those that are drawn. */
+    private final double[] allTraces;
+
+    private final double[] drawnTraces;
+
+    private ScanSample(TimeAxis axis, List<PlannedJob> scans, Set<UUID> bursts, SourceTimes times) {
+        this.axis = axis;
+        this.scans = scans;
+        this.bursts = bursts;
+        this.times = times;
+        stored = scans.stream().filter(this::isScaled).toList();
+        allTraces = new double[axis.intervals()];
+        drawnTraces = new double[axis.intervals()];
+        stored.forEach(scan -> visitIntervals(scan, (i, traces) -> allTraces[i] += traces));
+    }
+
+    /**
+     * Returns a sample of scans that are ordered by time; empty if they have at most {@code
+     * maxTraces} traces.
+     */
+    static Optional<ScanSample> of(
+            List<PlannedJob> scans, MetricsPlan plan, long maxTraces, DiagnosisQueries diagnosis)
+            throws InterruptedException {
+        TimeAxis axis = plan.request().axis();
+        ListMultimap<UUID, PlannedJob> byBlock = ArrayListMultimap.create();
+        Map<UUID, SourceSlice> blocks = new LinkedHashMap<>();
+        for (PlannedJob scan : scans) {
+            for (BlockMeta block : blocksOf(scan)) {
+                byBlock.put(block.blockId(), scan);
+                blocks.computeIfAbsent(block.blockId(), _ -> sourceOf(scan, block));
+            }
+        }
+        List<SourceSlice> sources = List.copyOf(blocks.values());
+        ToDoubleFunction<SourceSlice> scanned =
+                source -> {
+                    BlockMeta block = source.stored().orElseThrow();
+                    return byBlock.get(block.blockId()).stream()
+                            .mapToDouble(scan -> tracesOf(scan, block))
+                            .sum();
+                };
+        SourceTimes times = diagnosis.times();
+        Range<Long> seconds = Range.closed(axis.startNanos() / SECOND, axis.endNanos() / SECOND);
+        if (times.sizeIn(sources, seconds, scanned, maxTraces) <= maxTraces) {
+            return Optional.empty();
+        }
+        Set<UUID> bursts = blocksToReadWhole(sources, byBlock, plan, maxTraces / 2, diagnosis);
+        ScanSample sample = new ScanSample(axis, scans, bursts, times);
+        double traces = Arrays.stream(sample.allTraces).sum();
+        sample.draw((int) Math.clamp(sample.stored.size() * (maxTraces / traces), 1, MAX_SCANS));
+        return Optional.of(sample).filter(_ -> sample.drawn.size() < sample.stored.size());
+    }
+
+    private static SourceSlice sourceOf(PlannedJob scan, BlockMeta block) {
+        return SourceSlice.of(scan.job().tenant(), block);
+    }
+
+    /**
+     * Reads the errors and the times of the blocks. Returns the selected blocks and those with the
+     * worst bursts of errors, until they have so many traces.
+     */
+    private static Set<UUID> blocksToReadWhole(
+            List<SourceSlice> sources,
+            ListMultimap<UUID, PlannedJob> byBlock,
+            MetricsPlan plan,
+            long maxTraces,
+            DiagnosisQueries diagnosis)
+            throws InterruptedException {
+        List<BlockMeta> blocks = sources.stream().flatMap(one -> one.stored().stream()).toList();
+        ErrorBursts bursts =
+                new ErrorBursts(
+                        diagnosis.errorsOf(sources),
+                        blocks.stream().mapToDouble(BlockMeta::totalObjects).toArray());
+        diagnosis.times().read(sources);
+        TimeAxis axis = plan.request().axis();
+        Set<BlockMeta> first = new LinkedHashSet<>();
+        Set<BlockMeta> inRange = Sets.newIdentityHashSet();
+        for (SourceSlice source : sources) {
+            Range<Long> bulk = diagnosis.times().bulkOf(source);
+            long from = LongMath.saturatedMultiply(bulk.lowerEndpoint(), SECOND);
+            long to = LongMath.saturatedMultiply(bulk.upperEndpoint() + 1, SECOND);
+            if (plan.selectsTime(from, to)) {
+                first.add(source.stored().orElseThrow());
+            }
+            if (from <= axis.endNanos() && to > axis.startNanos()) {
+                inRange.add(source.stored().orElseThrow());
+            }
+        }
+        bursts.worstFirst().stream().map(blocks::get).filter(inRange::contains).forEach(first::add);
+        Set<UUID> chosen = new HashSet<>();
+        long traces = 0;
+        int jobs = 0;
+        for (BlockMeta block : first) {
+            jobs += byBlock.get(block.blockId()).size();
+            if (traces >= maxTraces || jobs > MAX_BURST_SCANS) {
+                break;
+            }
+            traces += BlockSize.inTraces(block);
+            chosen.add(block.blockId());
+        }
+        return chosen;
+    }
+
+    private static List<BlockMeta> blocksOf(PlannedJob scan) {
+        return switch (scan.job().scope()) {
+            case Scope.StoredBlock block -> List.of(block.meta());
+            case Scope.Places places -> places.blocks();
+            default -> List.of();
+        };
+    }
+
+    /** Returns whether the series of a scan are to be multiplied by the {@link #factors}. */
+    boolean isScaled(PlannedJob scan) {
+        return scan.job().scope().isStored()
+                && blocksOf(scan).stream().map(BlockMeta::blockId).noneMatch(bursts::contains);
+    }
+
+    private void draw(int size) {
+        List<PlannedJob> candidates = stored.stream().filter(scan -> !isRemainder(scan)).toList();
+        for (int i = 0; i < size && !candidates.isEmpty(); i++) {
+            add(candidates.get((int) ((2L * i + 1) * candidates.size() / (2L * size))));
+        }
+        coverIntervals(candidates);
+        coverIntervals(stored);
+    }
+
+    /** Draws an interval's largest scan unless the sample has half as many of its traces. */
+    private void coverIntervals(List<PlannedJob> some) {
+        PlannedJob[] largest = new PlannedJob[allTraces.length];
+        double[] most = new double[allTraces.length];
+        for (PlannedJob scan : some) {
+            visitIntervals(
+                    scan,
+                    (interval, traces) -> {
+                        if (traces > most[interval]) {
+                            most[interval] = traces;
+                            largest[interval] = scan;
+                        }
+                    });
+        }
+        for (int interval = 0; interval < most.length; interval++) {
+            if (drawnTraces[interval] < most[interval] / 2) {
+                add(largest[interval]);
+            }
+        }
+    }
+
+    private void add(PlannedJob scan) {
+        if (drawn.add(scan)) {
+            visitIntervals(scan, (interval, traces) -> drawnTraces[interval] += traces);
+        }
+    }
+
+    /** The size of the last row group of a block is unknown, so it represents others badly. */
+    private static boolean isRemainder(PlannedJob scan) {
+        return scan.job().scope() instanceof Scope.StoredBlock block
+                && block.fromRowGroup() > 0
+                && block.toRowGroup() >= block.meta().totalRecords();
+    }
+
+    private interface IntervalVisitor {
+        void accept(int interval, double traces);
+    }
+
+    /** Visits the intervals in which a scan has traces, in ascending order. */
+    private void visitIntervals(PlannedJob scan, IntervalVisitor visitor) {
+        SortedMap<Integer, Double> byInterval = new TreeMap<>();
+        for (BlockMeta block : blocksOf(scan)) {
+            TraceTimes own = times.of(sourceOf(scan, block));
+            int last = intervalOf(own.quantile(1) + 1);
+            for (int i = intervalOf(own.quantile(0)); i <= last; i++) {
+                // A step can be shorter than a second, and then shares that with others.
+                long from = axis.edgeNanos(i - 1) / SECOND;
+                long to = Math.ceilDiv(axis.edgeNanos(i), SECOND) - 1;
+                double share = own.shareIn(from, to);
+                if (share > 0) {
+                    byInterval.merge(i, share * tracesOf(scan, block), Double::sum);
+                }
+            }
+        }
+        byInterval.forEach(visitor::accept);
+    }
+
+    private int intervalOf(long second) {
+        long nanos = LongMath.saturatedMultiply(second, SECOND);
+        return axis.interval(Math.clamp(nanos, axis.startNanos() + 1, axis.endNanos()));
+    }
+
+    /** Returns about how many traces a scan of stored blocks has. */
+    static double tracesOf(PlannedJob scan) {
+        return blocksOf(scan).stream().mapToDouble(block -> tracesOf(scan, block)).sum();
+    }
+
+    private static double tracesOf(PlannedJob scan, BlockMeta block) {
+        if (scan.job().scope() instanceof Scope.StoredBlock part) {
+            // The last row group is half full on average.
+            double groups = Math.max(1, block.totalRecords()) - 0.5;
+            double own = Math.min(groups, part.toRowGroup()) - part.fromRowGroup();
+            return (double) BlockSize.inTraces(block) * Math.max(0, own) / groups;
+        }
+        return (double) BlockSize.inTraces(block);
+    }
+
+    /** Returns the scans to run, in their order. */
+    List<PlannedJob> scans() {
+        return scans.stream().filter(scan -> !isScaled(scan) || drawn.contains(scan)).toList();
+    }
+
+    /** Returns the factor for each interval of the series from stored blocks. */
+    double[] factors() {
+        double[] factors = new double[allTraces.length];
+        Arrays.setAll(
+                factors, i -> drawnTraces[i] == 0 ? 1 : Math.max(1, allTraces[i] / drawnTraces[i]));
+        return factors;
+    }
+
+    /** Returns the sentence that marks the result as an estimate. */
+    String warning() {
+        return "Values are estimated from %d of %d scans of blocks, without joining split traces. Rare series and short peaks may be missing: choose a shorter time to see all"
+                .formatted(drawn.size(), stored.size());
+    }
+}

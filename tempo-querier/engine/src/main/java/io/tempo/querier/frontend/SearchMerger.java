@@ -1,0 +1,125 @@
+package io.tempo.querier.frontend;
+
+import io.tempo.core.model.TraceId;
+import io.tempo.core.search.TopTraces;
+import io.tempo.core.search.TraceOrder;
+import io.tempo.core.search.TracePosition;
+import io.tempo.core.traceql.engine.LiteralSearch;
+import io.tempo.querier.frontend.split.FailingFragments;
+import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.sources.Sources;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** Keeps the traces that come first in the order of a search. */
+final class SearchMerger implements Merger {
+
+    /** Jobs on stored data that a search for the newest traces begins with. */
+    private static final int NEWEST_JOBS = 2;
+
+    private final SearchTask task;
+    private final TopTraces top;
+    private final DeferredMatches deferred;
+    private final SeenMoment seen;
+    private final FailingFragments failing = new FailingFragments();
+    private final Set<TraceId> ofLiveStores = new HashSet<>();
+
+    SearchMerger(SearchTask task, TopTraces top, List<Sources> sources) {
+        this.task = task;
+        this.top = top;
+        this.deferred = new DeferredMatches(task, top);
+        this.seen = new SeenMoment(sources);
+    }
+
+    @Override
+    public void merge(PlannedJob job, JobResult result) {
+        Answer.Traces found = task.answerOf(result);
+        deferred.add(job, found.traces()).forEach(top::add);
+        seen.add(job.job().scope(), found);
+        failing.add(job.job(), found.failing());
+        if (job.job().scope() instanceof Scope.Partitions) {
+            found.traces().forEach(trace -> ofLiveStores.add(trace.traceId()));
+        }
+    }
+
+    @Override
+    public long memoryBytes() {
+        return top.memoryBytes();
+    }
+
+    @Override
+    public boolean inOrder() {
+        return false;
+    }
+
+    @Override
+    public boolean needs(PlannedJob job) {
+        return deferred.mayGainFrom(job.endNanos());
+    }
+
+    @Override
+    public long floorNanos() {
+        return deferred.floorNanos();
+    }
+
+    /** The jobs on the newest data often have enough traces. */
+    @Override
+    public RampUp rampUp(List<PlannedJob> jobs) {
+
+        int ofAnyTime =
+                (int) jobs.stream().takeWhile(job -> job.endNanos() == Long.MAX_VALUE).count();
+        // Blocks that earlier pages have covered find nothing, and say nothing of the others.
+        long until =
+                task.after()
+                        .filter(_ -> task.order() == TraceOrder.NEWEST)
+                        .map(TracePosition::startNanos)
+                        .orElse(Long.MAX_VALUE);
+        // All row groups of a block have traces of its last moment.
+        List<PlannedJob> timed = jobs.subList(ofAnyTime, jobs.size());
+        long ofNewestBlock =
+                timed.stream()
+                        .takeWhile(
+                                job ->
+                                        DeferredMatches.isAllowedIn(job)
+                                                && job.source().equals(timed.getFirst().source()))
+                        .count();
+        // A word or a pattern is mostly rare, and takes long to scan for.
+        boolean seeksText = LiteralSearch.of(task.fragmentFilters()).isPresent();
+        return new RampUp(
+                ofAnyTime + (int) Math.max(NEWEST_JOBS, ofNewestBlock),
+                seeksText ? RampUp.PATIENCE : RampUp.LONG_PATIENCE,
+                job -> job.job().scope().isStored() && job.startNanos() <= until,
+                () -> (double) Math.max(top.size(), deferred.size()) / task.limits().traces());
+    }
+
+    /** After the scans, reads those of the {@link DeferredMatches} that come first. */
+    void readDeferred(QuerySession session) throws InterruptedException {
+        session.runInOrder(
+                deferred.reads(), (_, result) -> task.answerOf(result).traces().forEach(top::add));
+    }
+
+    /** The moment up to which the search has seen all spans that arrived. */
+    long moment() {
+        return seen.orElse(task.since());
+    }
+
+    /** Whether a job on partitions has found a trace. */
+    boolean isOfLiveStore(TraceId trace) {
+        return ofLiveStores.contains(trace);
+    }
+
+    /** Jobs that join traces, without those that the scans so far have ruled out. */
+    List<PlannedJob> narrow(List<PlannedJob> joins) {
+        List<PlannedJob> left =
+                joins.stream().flatMap(join -> failing.narrow(join).stream()).toList();
+        // Later joins are of other fragments.
+        failing.clear();
+        return left;
+    }
+}

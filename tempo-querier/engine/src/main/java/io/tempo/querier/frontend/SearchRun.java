@@ -1,0 +1,322 @@
+package io.tempo.querier.frontend;
+
+import com.google.common.primitives.Ints;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.search.IndexPredicate;
+import io.tempo.core.index.search.IndexPredicates;
+import io.tempo.core.index.search.IndexSearch.Window;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.search.TopTraces;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.core.search.TraceOrder;
+import io.tempo.core.search.TracePosition;
+import io.tempo.querier.frontend.index.BlockSelection;
+import io.tempo.querier.frontend.split.SplitTraces;
+import io.tempo.querier.job.IndexQuery;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SearchTask;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * One search, or one page of it. For the query's thread.
+ *
+ * <p>Most searches test single spans and want the newest traces. A trace then matches if a fragment
+ * does, and ranks no higher than that fragment. So they scan fragments, and {@link WholeTraces}
+ * completes the few that come first. All other searches take the {@link SplitTraces} apart before
+ * they scan. If traces drop out or fall back once they are whole, the search goes on from where it
+ * stopped.
+ */
+final class SearchRun {
+    /** Each step looks for split traces in so many times as much data as the one before. */
+    private static final int GROWTH = 4;
+
+    /** A later round takes up to so many traces more than the limit. */
+    private static final int MAX_EXTRA_TRACES = 1024;
+
+    /** Their rows are scanned a second time. */
+    private static final int MAX_EXACT_JOBS = 8;
+
+    private final QuerySession session;
+    private final SearchTask asked;
+    private final SearchPage page;
+    private final PartialAnswers<SearchAnswer> partial;
+    private final WholeTraces wholeTraces;
+    private final TraceOrder order;
+    private boolean scansParts;
+
+    /** Present if the search may not scan all that the indexes have left. */
+    private Optional<SearchBudget> budget = Optional.empty();
+
+    private volatile long floorNanos;
+
+    /**
+     * The answer, and those of the traces that the page lists as shown that come before its end.
+     */
+    private final TopTraces answer;
+
+    private final int capacity;
+    private final Set<TraceId> judged = new HashSet<>();
+
+    SearchRun(
+            QuerySession session,
+            SearchTask asked,
+            SearchPage page,
+            PartialAnswers<SearchAnswer> partial) {
+        this.session = session;
+        this.asked = asked;
+        this.page = page;
+        this.partial = partial;
+        this.wholeTraces = new WholeTraces(session, asked, page.after());
+        this.order = asked.order();
+        this.scansParts =
+                !asked.needsWholeTraces()
+                        && switch (order) {
+                            case RANDOM -> true;
+                            // The matching fragment of a trace on a later page may be newer than
+                            // that page.
+                            case NEWEST -> page.after().isEmpty();
+                            case LONGEST -> false;
+                        };
+        this.capacity = Ints.saturatedCast((long) asked.limits().traces() + page.shown().size());
+        this.answer = new TopTraces(order, capacity, () -> floorNanos, Long.MAX_VALUE);
+    }
+
+    /** Runs the search; the answer says where the next page begins only if {@code isPaged}. */
+    SearchAnswer run(boolean isPaged) throws InterruptedException {
+        Optional<TracePosition> position = page.after();
+        long moment = Long.MAX_VALUE;
+        for (int extra = 0; ; extra = Math.min(MAX_EXTRA_TRACES, GROWTH * (extra + 1))) {
+            SearchTask task = asked.after(position, page.shown().size() + extra);
+            TopTraces round =
+                    new TopTraces(
+                            order, task.limits().traces(), answer::thresholdNanos, Long.MAX_VALUE);
+            SearchMerger merger = new SearchMerger(task, round, session.sources());
+            scan(task, merger, extra == 0 ? round : answer);
+            merger.readDeferred(session);
+            moment = Math.min(moment, merger.moment());
+            List<TopTraces.Kept> found = round.kept();
+            add(found, merger);
+            if (found.size() < task.limits().traces() || endsBy(positionOf(found.getLast()))) {
+                return finish(moment, isPaged);
+            }
+            position = Optional.of(positionOf(found.getLast()));
+            session.ranAgain("traces fell back or dropped out once they were whole");
+            // Behind a queue's backlog every match falls back, so each round would add few.
+            scansParts &= extra == 0 || isSampled();
+        }
+    }
+
+    private void scan(SearchTask task, SearchMerger merger, TopTraces streamed)
+            throws InterruptedException {
+        List<PlannedJob> scans =
+                task.since() != 0
+                        ? session.arrivals(task)
+                        : DeferredMatches.allowedIn(plan(task), task);
+        if (scansParts) {
+            Optional<IndexPredicate> exact =
+                    task.fragmentFilters().stream()
+                            .filter(
+                                    _ ->
+                                            partial.areWanted()
+                                                    && task.usesIndex()
+                                                    && task.since() == 0)
+                            .flatMap(filter -> IndexPredicates.ofExactWord(filter).stream())
+                            .findFirst();
+            if (exact.isPresent()) {
+                // A word may be a part of any value, but an id is mostly a whole one.
+                List<PlannedJob> local = inLocalBlocks(task, exact.get(), scans);
+                runJobs(
+                        Stream.concat(local.stream(), inStoredBlocks(task, exact.get())).toList(),
+                        merger,
+                        streamed);
+                if (streamed.size() > 0) {
+                    partial.changedNotably(() -> soFar(streamed));
+                }
+                scans = scans.stream().filter(job -> !local.contains(job)).toList();
+            }
+            runJobs(scans, merger, streamed);
+            return;
+        }
+        SplitTraces split =
+                new SplitTraces(
+                        new SessionSplitContext(session),
+                        task.since() == 0 ? task : task.among(arrived()));
+        long step = order == TraceOrder.NEWEST ? 1 : Integer.MAX_VALUE;
+        do {
+            List<PlannedJob> joins = split.findMore(Ints.saturatedCast(step), merger::needs);
+            Map<Boolean, List<PlannedJob>> ready = split.byKnown(scans);
+            runJobs(ready.get(true).stream().flatMap(split::without).toList(), merger, streamed);
+            // Afterwards, since most split traces then rank too low, or are known not to match.
+            runJobs(merger.narrow(joins), merger, streamed);
+            scans = ready.get(false);
+            split.release(scans);
+            step *= GROWTH;
+        } while (!split.isComplete());
+    }
+
+    /** Every round has the same budget, which is that of the page. */
+    private List<PlannedJob> plan(SearchTask task) throws InterruptedException {
+        BlockSelection selection = session.select(task);
+        List<PlannedJob> scans = session.newestFirst(task, selection);
+        Optional<SearchBudget> own =
+                SearchBudget.of(scans, asked.after(page.after(), 0), selection::longestNanos);
+        // Small blocks may share jobs differently in each round. The tightest budget counts.
+        if (own.isPresent() && own.get().floorNanos() >= floorNanos) {
+            budget = own;
+            floorNanos = own.get().floorNanos();
+        }
+        // Finding the split traces would read all blocks. Those that a sample finds are still
+        // joined.
+        scansParts |= isSampled();
+        return own.map(SearchBudget::scans).orElse(scans);
+    }
+
+    private boolean isSampled() {
+        return budget.isPresent() && order != TraceOrder.NEWEST;
+    }
+
+    /** The first of some scans that are of local blocks whose value index has a value. */
+    private List<PlannedJob> inLocalBlocks(
+            SearchTask task, IndexPredicate value, List<PlannedJob> scans)
+            throws InterruptedException {
+        BlockSelection selection = session.selector().allLocal(session.recent(), task);
+        session.selector().narrow(selection, new IndexQuery.Match(Window.NONE, value));
+        Predicate<BlockMeta> hasValue =
+                block -> selection.isIndexed(block) && selection.isScanned(block);
+        return scans.stream()
+                .filter(job -> job.job().scope().block().filter(hasValue).isPresent())
+                .limit(MAX_EXACT_JOBS)
+                .toList();
+    }
+
+    /** Further jobs, on the first stripes of stored blocks whose value index has a value. */
+    private Stream<PlannedJob> inStoredBlocks(SearchTask task, IndexPredicate value)
+            throws InterruptedException {
+        BlockSelection selection = session.selector().all(session.blocks(), task);
+        session.selector()
+                .narrow(selection, new IndexQuery.Match(task.window(), value, true, false));
+        return JobPlanner.plan(session.sources(), task, 1, 1).stream()
+                .filter(
+                        job ->
+                                job.job().scope() instanceof Scope.StoredBlock block
+                                        && selection.isIndexed(block.meta()))
+                .flatMap(job -> selection.cut(job).stream())
+                .limit(MAX_EXACT_JOBS);
+    }
+
+    private Predicate<TraceId> arrived() {
+        return session.sources().stream()
+                .map(sources -> sources.since(asked.since()).traces())
+                .reduce(Predicate::or)
+                .orElseThrow();
+    }
+
+    private void runJobs(List<PlannedJob> jobs, SearchMerger merger, TopTraces streamed)
+            throws InterruptedException {
+        session.run(asked, jobs, merger, _ -> partial.changed(() -> soFar(streamed)));
+    }
+
+    private SearchAnswer soFar(TopTraces streamed) {
+        return new SearchAnswer(unshown(streamed.kept()), session.work(), 0, Optional.empty());
+    }
+
+    /**
+     * Adds traces to the answer, unless a look at all their fragments shows that they do not belong
+     * there.
+     */
+    private void add(List<TopTraces.Kept> found, SearchMerger merger) throws InterruptedException {
+        List<TopTraces.Kept> fresh =
+                found.stream().filter(trace -> judged.add(trace.best().traceId())).toList();
+        // A fragment may have reached a live-store after the split traces were found.
+        List<TopTraces.Kept> doubtful =
+                fresh.stream()
+                        .filter(
+                                trace ->
+                                        scansParts
+                                                || page.after().isPresent()
+                                                || merger.isOfLiveStore(trace.best().traceId()))
+                        .toList();
+        Map<TraceId, List<TraceMatch>> whole = wholeTraces.of(doubtful, !scansParts);
+        for (TopTraces.Kept trace : fresh) {
+            List<TraceMatch> matches = whole.get(trace.best().traceId());
+            // With a filter on single spans, only a trace that could not be read has no match.
+            if (matches == null || (matches.isEmpty() && !asked.needsWholeTraces())) {
+                matches = Stream.of(trace.best(), trace.merged()).distinct().toList();
+            } else if (matches.stream().anyMatch(this::isOnEarlierPage)) {
+                continue;
+            }
+            matches.forEach(answer::add);
+        }
+        session.hold(answer.memoryBytes());
+    }
+
+    private boolean isOnEarlierPage(TraceMatch match) {
+        return page.after().filter(end -> !order.isAfter(TracePosition.of(match), end)).isPresent();
+    }
+
+    /** Whether no trace after a position can enter the answer. */
+    private boolean endsBy(TracePosition position) {
+        return answer.size() == capacity
+                && (order == TraceOrder.RANDOM
+                        || !order.isAfter(positionOf(answer.kept().getLast()), position));
+    }
+
+    private static TracePosition positionOf(TopTraces.Kept trace) {
+        return TracePosition.of(trace.best());
+    }
+
+    private List<TraceMatch> unshown(List<TopTraces.Kept> found) {
+        return found.stream()
+                .map(TopTraces.Kept::merged)
+                .filter(trace -> !page.hasShown(trace.traceId()))
+                .limit(asked.limits().traces())
+                .sorted(order.comparator())
+                .toList();
+    }
+
+    private SearchAnswer finish(long moment, boolean isPaged) {
+        // A whole trace can start before the floor although its matching fragment does not. It
+        // belongs to a later page: newer traces may be in the blocks that were not scanned.
+        List<TopTraces.Kept> found =
+                answer.kept().stream()
+                        .filter(
+                                trace ->
+                                        Long.compareUnsigned(trace.best().startNanos(), floorNanos)
+                                                >= 0)
+                        .toList();
+        List<TraceMatch> traces = unshown(found);
+        Set<TraceId> ids = traces.stream().map(TraceMatch::traceId).collect(Collectors.toSet());
+        List<TracePosition> done =
+                found.stream()
+                        .map(SearchRun::positionOf)
+                        .takeWhile(
+                                trace ->
+                                        ids.contains(trace.traceId())
+                                                || page.hasShown(trace.traceId()))
+                        .toList();
+        boolean isFull = found.size() == capacity || done.size() < found.size();
+        boolean endsAtFloor = !isFull && floorNanos > 0;
+        if (endsAtFloor || isSampled()) {
+            budget.ifPresent(reached -> session.leftOut(0, reached.warning()));
+        }
+        Optional<SearchPage> next = Optional.empty();
+        if (isPaged && (isFull || endsAtFloor)) {
+            next =
+                    Optional.of(
+                            isFull
+                                    ? page.next(order, done, traces)
+                                    : page.before(floorNanos, traces));
+        }
+        return new SearchAnswer(traces, session.work(), moment, next);
+    }
+}

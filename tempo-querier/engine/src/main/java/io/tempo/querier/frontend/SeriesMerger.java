@@ -1,0 +1,196 @@
+package io.tempo.querier.frontend;
+
+import com.google.common.collect.Sets;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.traceql.metrics.PartialSeries;
+import io.tempo.core.traceql.metrics.Series;
+import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.frontend.index.BlockSelection;
+import io.tempo.querier.frontend.index.BlockSelector;
+import io.tempo.querier.frontend.split.SplitTraces;
+import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.IndexQuery;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.sources.Sources;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
+
+/** Adds up the series of a metrics query, in order, since sums of floats depend on it. */
+final class SeriesMerger implements Merger {
+
+    /** Jobs to begin with; their results show how many fit in memory. */
+    private static final int FIRST_JOBS = 32;
+
+    private final QuerySession session;
+    private final DiagnosisQueries diagnosis;
+    private final int maxSeries;
+    private SeriesTask task;
+    private PartialSeries all;
+    private Optional<ScanSample> sample = Optional.empty();
+    private final List<String> warningsOfSample = new ArrayList<>();
+
+    /** The answer has at most {@code maxSeries} series; 0 for no limit. */
+    SeriesMerger(QuerySession session, DiagnosisQueries diagnosis, SeriesTask task, int maxSeries) {
+        this.session = session;
+        this.diagnosis = diagnosis;
+        this.task = task;
+        this.maxSeries = maxSeries;
+        this.all = task.plan().empty(session::hold);
+    }
+
+    /** Asks the rollups, and scans what they cannot answer. */
+    MetricsAnswer answer(PartialAnswers<MetricsAnswer> partial) throws InterruptedException {
+
+        BlockSelection selection = session.selector().all(session.blocks(), task);
+        Predicate<BlockMeta> answered = addRollups(selection);
+        session.selector().narrow(selection, new IndexQuery.Match(task.window(), task.condition()));
+        List<PlannedJob> scans = new ArrayList<>();
+        for (PlannedJob job : session.newestFirst(task, selection)) {
+            if (job.job().scope().block().filter(answered).isPresent()) {
+                session.query().explanation().skipped(job, "its rollup answered");
+            } else {
+                scans.add(job);
+            }
+        }
+        boolean mayRepeat = task.plan().comparesAttributes() && task.wholeSides() == 0;
+        ToIntFunction<QueryRun> complete =
+                run -> firstIntervalAfter(mayRepeat ? Long.MAX_VALUE : run.completeFromNanos());
+        if (task.scanLimit().isPresent()) {
+            sample = ScanSample.of(scans, task.plan(), task.scanLimit().get(), diagnosis);
+        }
+        List<PlannedJob> jobs = scans;
+        if (sample.isPresent()) {
+            jobs = sample.get().scans();
+            warningsOfSample.add(sample.get().warning());
+            diagnosis
+                    .duplicatesWarning(new Bounds(task.startNanos(), task.endNanos()))
+                    .ifPresent(warningsOfSample::add);
+        } else {
+            List<Sources> joined = task.needsWholeTraces() ? session.sources() : withDuplicates();
+            if (!joined.isEmpty()) {
+                jobs = withJoins(scans, answered, joined, partial);
+            }
+        }
+        session.run(
+                task, jobs, this, run -> partial.changed(() -> finish(complete.applyAsInt(run))));
+        if (mayRepeat && sample.isEmpty() && all.rareSides() != 0) {
+            session.ranAgain("the sample had too few traces of one side");
+            task = new SeriesTask(task.query(), task.plan().request(), all.rareSides());
+            all = task.plan().empty(session::hold);
+            return answer(partial);
+        }
+        return finish(0);
+    }
+
+    /** The series of the traces that some jobs have. */
+    MetricsAnswer answer(List<PlannedJob> jobs) throws InterruptedException {
+        session.run(task, jobs, this, _ -> {});
+        return finish(0);
+    }
+
+    /** Adds what rollups can answer; tells the stored and local blocks for which they have. */
+    private Predicate<BlockMeta> addRollups(BlockSelection stored) throws InterruptedException {
+        Set<BlockMeta> answered = Sets.newIdentityHashSet();
+        BlockSelector selector = session.selector();
+        for (BlockSelection blocks : List.of(stored, selector.allLocal(session.recent(), task))) {
+            selector.addRollups(blocks, task, found -> all.add(((Answer.Series) found).series()));
+            answered.addAll(blocks.answered());
+        }
+        return answered::contains;
+    }
+
+    /** The blocks in which Tempo 2 may have stored a span twice. A join keeps it once. */
+    private List<Sources> withDuplicates() {
+        return session.sources().stream()
+                .map(all -> all.onlyDuplicates(task.startNanos(), task.endNanos()))
+                .filter(some -> !some.blocks().isEmpty())
+                .toList();
+    }
+
+    /**
+     * The scans without split traces, and the jobs that join these. Rollups have counted their
+     * fragments, so that is subtracted first. If the split traces take several rounds, all but the
+     * last are run here.
+     */
+    private List<PlannedJob> withJoins(
+            List<PlannedJob> scans,
+            Predicate<BlockMeta> answered,
+            List<Sources> joined,
+            PartialAnswers<MetricsAnswer> partial)
+            throws InterruptedException {
+        SplitTraces split = new SplitTraces(new SessionSplitContext(session, joined), task);
+        while (true) {
+            List<PlannedJob> joins = split.findMore(Integer.MAX_VALUE, _ -> true);
+            session.runInOrder(
+                    split.fragmentsIn(answered),
+                    (_, result) -> all.subtract(task.answerOf(result).series()));
+            Map<Boolean, List<PlannedJob>> ready = split.byKnown(scans);
+            List<PlannedJob> jobs =
+                    Stream.concat(joins.stream(), ready.get(true).stream().flatMap(split::without))
+                            .sorted(PlannedJob.NEWEST_FIRST)
+                            .toList();
+            if (split.isComplete()) {
+                return jobs;
+            }
+            int none = firstIntervalAfter(Long.MAX_VALUE);
+            session.run(task, jobs, this, _ -> partial.changed(() -> finish(none)));
+            scans = ready.get(false);
+            split.release(scans);
+        }
+    }
+
+    @Override
+    public void merge(PlannedJob job, JobResult result) {
+        PartialSeries series = task.answerOf(result).series();
+        if (sample.isPresent() && sample.get().isScaled(job)) {
+            series.scale(sample.get().factors());
+        }
+        all.add(series);
+    }
+
+    @Override
+    public long memoryBytes() {
+        return all.memoryBytes();
+    }
+
+    @Override
+    public RampUp rampUp(List<PlannedJob> jobs) {
+        return RampUp.ofStored(FIRST_JOBS, () -> 0);
+    }
+
+    private MetricsAnswer finish(int fromInterval) {
+        List<Series> series = task.plan().finish(all);
+        boolean truncated = maxSeries > 0 && series.size() >= maxSeries;
+        List<Series> shown = truncated ? List.copyOf(series.subList(0, maxSeries)) : series;
+        long samples = shown.stream().mapToLong(Series::sampleCount).sum();
+        session.hold(all.memoryBytes() + samples * Series.SAMPLE_BYTES);
+        return new MetricsAnswer(
+                task.plan().request().axis(),
+                shown,
+                fromInterval,
+                truncated,
+                Stream.concat(all.warnings().stream(), warningsOfSample.stream()).toList(),
+                session.work());
+    }
+
+    /** The first interval all of which is after a time. */
+    private int firstIntervalAfter(long nanos) {
+        TimeAxis axis = task.plan().request().axis();
+        if (nanos < axis.startNanos()) {
+            return 0;
+        }
+        int interval = axis.interval(nanos);
+        return interval < 0 ? axis.intervals() : interval + 1;
+    }
+}

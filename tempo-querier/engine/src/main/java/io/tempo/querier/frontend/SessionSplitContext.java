@@ -1,0 +1,79 @@
+package io.tempo.querier.frontend;
+
+import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceIds;
+import io.tempo.querier.frontend.index.BlockSelector;
+import io.tempo.querier.frontend.split.SplitContext;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.job.Task;
+import io.tempo.querier.sources.Sources;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+
+/** Gives the classes that find split traces the sources, jobs and memory of a query's session. */
+record SessionSplitContext(QuerySession session, List<Sources> searched) implements SplitContext {
+
+    /** For split traces in all sources of the session. */
+    SessionSplitContext(QuerySession session) {
+        this(session, session.sources());
+    }
+
+    @Override
+    public List<SourceSlice> listSources(int leastSources) throws InterruptedException {
+        List<SourceSlice> fragmentSources = new ArrayList<>();
+        Task.ListRecent times = Task.ListRecent.TIMES;
+        List<PlannedJob> jobs = new ArrayList<>();
+        for (Sources sources : searched) {
+            TenantId tenant = sources.tenant();
+            sources.blocks().forEach(block -> fragmentSources.add(SourceSlice.of(tenant, block)));
+            sources.recent().forEach(part -> fragmentSources.add(SourceSlice.of(tenant, part)));
+            sources.partitions().forEach(some -> jobs.add(PlannedJob.of(some, tenant, times)));
+        }
+        if (fragmentSources.size() + jobs.size() >= leastSources) {
+            session.runInOrder(
+                    jobs,
+                    (asked, result) ->
+                            times.answerOf(result)
+                                    .times()
+                                    .map(
+                                            known ->
+                                                    new SourceSlice(
+                                                            asked.job().tenant(),
+                                                            asked.job().scope(),
+                                                            known,
+                                                            TraceIds.NONE))
+                                    .ifPresent(fragmentSources::add));
+        }
+        return fragmentSources;
+    }
+
+    @Override
+    public BlockSelector selector() {
+        return session.selector();
+    }
+
+    @Override
+    public void runInOrder(List<PlannedJob> jobs, BiConsumer<PlannedJob, JobResult> results)
+            throws InterruptedException {
+        session.runInOrder(jobs, results::accept);
+    }
+
+    @Override
+    public long maxPlanBytes() {
+        return session.maxPlanBytes();
+    }
+
+    @Override
+    public void holdPlan(long bytes) {
+        session.holdPlan(bytes);
+    }
+
+    @Override
+    public void lacks(String what) {
+        session.lacks(what);
+    }
+}

@@ -1,0 +1,235 @@
+package io.tempo.querier.frontend;
+
+import io.opentelemetry.proto.trace.v1.Span;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.jobs.SpanPlace;
+import io.tempo.core.otlp.TraceCombiner;
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.recent.RecentPart;
+import io.tempo.core.storage.blocks.CompactedBlock;
+import io.tempo.core.storage.blocks.TenantBlocks;
+import io.tempo.querier.frontend.queue.JobQueue;
+import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.SpanFilter;
+import io.tempo.querier.job.Task;
+import io.tempo.querier.job.TraceOutline;
+import io.tempo.querier.sources.Sources;
+
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+
+/** Finds the fragments of traces wherever they lie, and puts them together. Thread-safe. */
+public final class TraceLookup {
+
+    /** Less is not worth a job. */
+    private static final long MIN_ANSWER_BYTES = 256 << 10;
+
+    private final JobQueue queue;
+    private final Duration compactedBlocksReadable;
+    private final Clock clock;
+
+    TraceLookup(JobQueue queue, Duration compactedBlocksReadable, Clock clock) {
+        this.queue = queue;
+        this.compactedBlocksReadable = compactedBlocksReadable;
+        this.clock = clock;
+    }
+
+    /**
+     * The spans that match of a trace, from everywhere that the query names. A trace that may be
+     * too large for one answer comes in pages, the oldest spans first. The first page holds memory
+     * until the client has all, and the later ones use that, so that none is refused halfway.
+     */
+    TraceAnswer find(QuerySession session, TraceQuery query, SpanFilter filter)
+            throws InterruptedException {
+        long wholeBytes = maxWholeBytes(session.maxBytes());
+        boolean isFirst = query.begin().equals(TraceCombiner.BEGINNING);
+        boolean isPaged =
+                query.maxBytes() == 0 || query.maxBytes() > (isFirst ? wholeBytes : wholeBytes / 2);
+        // Only memory limits the log records, so that they never cost a span.
+        long pageBytes = Math.max(1, isFirst && !isPaged ? wholeBytes : wholeBytes / 2);
+        LongConsumer hold =
+                bytes -> {
+                    if (isFirst) {
+                        session.hold(Answer.Spans.memoryBytes(Math.min(bytes, pageBytes)));
+                    }
+                };
+        TraceCombiner spans = new TraceCombiner(pageBytes, query.maxBytes(), query.begin());
+        long expectedBytes = isPaged ? pageBytes : query.maxBytes();
+        boolean isFiltered = read(session, query, expectedBytes, filter, spans, hold);
+        Optional<TraceQuery> rest = Optional.empty();
+        if (spans.partial() && isPaged && (query.maxBytes() == 0 || spans.spanBytes() < query.maxBytes())) {
+            hold.accept(pageBytes);
+            rest = spans.end().map(next -> query.from(next, spans.spanBytes()));
+        }
+        return new TraceAnswer(
+                spans.result(),
+                spans.partial() && rest.isEmpty(),
+                isFiltered,
+                session.work().unreadable(),
+                session.work(),
+                rest);
+    }
+
+    /** The encoded size of the largest trace that fits into an answer of so much memory. */
+    static long maxWholeBytes(long memoryBytes) {
+        return memoryBytes / Answer.Spans.memoryBytes(1);
+    }
+
+    /** Where the query says that the trace may be. */
+    private List<TraceShard> shards(QuerySession session, TraceQuery query)
+            throws InterruptedException {
+        List<Sources> places = new ArrayList<>();
+        for (Sources all : session.sources()) {
+            places.add(
+                    switch (query.where()) {
+                        case EVERYWHERE -> all.withBlocks(blocks(session, all, query));
+                        case RECENT_ONLY -> all.onlyRecent(all.recent());
+                        case BLOCKS_ONLY ->
+                                all.only(localBlocks(all), List.of(), blocks(session, all, query));
+                    });
+        }
+        return TraceShard.of(places, session.config());
+    }
+
+    /**
+     * The outline of a trace.
+     *
+     * @param isCut whether it had more spans than an outline may have
+     * @param unreadable what is wrong with data that could not be asked
+     */
+    public record Outlined(TraceOutline outline, boolean isCut, List<String> unreadable) {}
+
+    /** A source, and the position in a trace at which to go on reading there. */
+    private record Rest<P>(TraceShard shard, P begin) {}
+
+    private static <P> List<PlannedJob> jobs(
+            List<Rest<P>> rest, Function<P, Task.OfTraces<?>> taskFrom) {
+        return rest.stream().map(r -> r.shard.job(taskFrom.apply(r.begin))).toList();
+    }
+
+    /** The oldest spans that match of a trace, without their attributes. */
+    Outlined outline(QuerySession session, TraceQuery query, SpanFilter filter, int maxSpans)
+            throws InterruptedException {
+        // It cannot be asked for in parts, so it may take more than other answers.
+        long maxBytes = session.maxBytes() * 3 / 2;
+        TraceOutline outline = new TraceOutline();
+        boolean isCut = false;
+        List<Rest<SpanPlace>> rest =
+                shards(session, query).stream()
+                        .map(shard -> new Rest<>(shard, SpanPlace.getDefaultInstance()))
+                        .toList();
+        while (!rest.isEmpty()) {
+            long most = Math.max(MIN_ANSWER_BYTES, maxBytes / atATime(rest.size()));
+            List<Rest<SpanPlace>> further = new ArrayList<>();
+            session.runInOrder(
+                    jobs(rest, begin -> new Task.ReadOutline(query.id(), filter, begin, most)),
+                    (job, result) -> {
+                        Answer.Outline found = (Answer.Outline) result.answer();
+                        outline.add(found.spans());
+                        TraceShard shard = TraceShard.of(job);
+                        found.next().ifPresent(next -> further.add(new Rest<>(shard, next)));
+                        session.hold(outline.memoryBytes(), maxBytes);
+                    });
+            isCut |= outline.arrange(maxSpans);
+            rest =
+                    further.stream()
+                            .filter(r -> outline.count() < maxSpans || outline.reaches(r.begin))
+                            .toList();
+            isCut |= rest.size() < further.size();
+        }
+        return new Outlined(outline, isCut, session.work().unreadable());
+    }
+
+    /**
+     * Reads a trace, the oldest spans first, until it is whole or the combiner is full.
+     *
+     * @param maxBytes what fills the combiner, unless the trace has log records
+     * @param filter which of its spans are wanted; the others do not count
+     * @param hold told how large it is by now; may refuse
+     * @return whether the trace has spans that were not wanted
+     */
+    private boolean read(
+            QuerySession session,
+            TraceQuery query,
+            long maxBytes,
+            SpanFilter filter,
+            TraceCombiner combiner,
+            LongConsumer hold)
+            throws InterruptedException {
+        AtomicBoolean isFiltered = new AtomicBoolean();
+        List<Rest<Span>> rest =
+                shards(session, query).stream().map(s -> new Rest<>(s, query.begin())).toList();
+        while (!rest.isEmpty()) {
+            // A little more than fits fills the combiner at once: each job reads its whole
+            // fragment.
+            long fitting = Math.min(maxBytes, maxAnswerBytes(session, rest.size()));
+            long most = Math.max(MIN_ANSWER_BYTES, fitting + fitting / 8);
+            List<Rest<Span>> further = new ArrayList<>();
+            session.runInOrder(
+                    jobs(rest, begin -> new Task.ReadTrace(query.id(), filter, begin, most)),
+                    (job, result) -> {
+                        Answer.Spans found = (Answer.Spans) result.answer();
+                        combiner.add(found.spans());
+                        if (found.isFiltered()) {
+                            isFiltered.set(true);
+                        }
+                        TraceShard shard = TraceShard.of(job);
+                        found.next().ifPresent(next -> further.add(new Rest<>(shard, next)));
+                        hold.accept(combiner.bytes());
+                    });
+            rest = further.stream().filter(r -> combiner.takesFrom(r.begin)).toList();
+        }
+        return isFiltered.get();
+    }
+
+    /** The answers that may come at a time take together no more memory than the trace may. */
+    private long maxAnswerBytes(QuerySession session, int jobs) {
+        return maxWholeBytes(session.maxBytes()) / atATime(jobs);
+    }
+
+    private int atATime(int jobs) {
+        return Math.max(1, Math.min(jobs, queue.slots()));
+    }
+
+    /** A block on the local disk is a block, too. */
+    private static List<RecentPart> localBlocks(Sources sources) {
+        return sources.recent().stream().filter(BlockPart.class::isInstance).toList();
+    }
+
+    /** The stored blocks that may have the trace, also those that were compacted lately. */
+    private List<BlockMeta> blocks(QuerySession session, Sources sources, TraceQuery query)
+            throws InterruptedException {
+        Map<UUID, BlockMeta> byId = new LinkedHashMap<>();
+        sources.blocks().forEach(meta -> byId.put(meta.blockId(), meta));
+        Instant oldest = clock.instant().minus(compactedBlocksReadable);
+        TenantBlocks listed = sources.listed();
+        // A block whose successor is lost can have traces that were redacted since.
+        List<CompactedBlock> compacted =
+                sources.known().missing().isEmpty() ? listed.compacted() : List.of();
+        for (CompactedBlock block : compacted) {
+            UUID id = block.meta().blockId();
+            if (block.compactedTime().isAfter(oldest) && !listed.isReplaced(id)) {
+                byId.putIfAbsent(id, block.meta());
+            }
+        }
+        byId.values().removeIf(meta -> !meta.overlaps(query.startNanos(), query.endNanos()));
+        if (query.usesIndex()) {
+            byId.values().removeIf(meta -> !meta.hashRange().contains(query.id()));
+        }
+        List<BlockMeta> blocks = List.copyOf(byId.values());
+        return query.usesIndex()
+                ? session.selector().withTraces(blocks, List.of(query.id()))
+                : blocks;
+    }
+}

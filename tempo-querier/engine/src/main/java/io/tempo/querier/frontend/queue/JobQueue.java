@@ -1,0 +1,600 @@
+package io.tempo.querier.frontend.queue;
+
+import io.tempo.core.peers.Rendezvous;
+import io.tempo.querier.job.Affinity;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobControl;
+import io.tempo.querier.job.JobFeature;
+import io.tempo.querier.job.JobResult;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
+
+/**
+ * Brings jobs to queriers, as soon as there is a job and a querier with room for it. Tenants take
+ * turns, however many queries and jobs each of them has ({@link QueryTurns}); a job goes to the querier that
+ * it prefers ({@link Affinity}) if that has room, and otherwise to the least busy one. A job that is done again goes to another querier than before,
+ * if there is one. A query's jobs are not put here: its {@link Source} is asked for the next one
+ * when a querier has room, so that a query that has found enough, or has been given up, leaves
+ * nothing behind.
+ *
+ * <p>There are no threads here: jobs are given by whoever brings a query, tells the outcome of a
+ * job, or connects a querier. One of them at a time looks for the next job; whoever comes meanwhile
+ * leaves a note that there is news, and the other looks again.
+ *
+ * <p>The monitor guards the fields and nothing else: sources and queriers are only called without
+ * it, so they may call the queue, and hold locks of their own while they do. Thread-safe.
+ */
+public final class JobQueue implements AutoCloseable {
+
+    /**
+     * A querier is overloaded if it has this many jobs more than twice those of the least busy one.
+     * The hashes alone seldom spread jobs so unevenly, so it is probably slow.
+     */
+    private static final int OVERLOAD_JOBS = 8;
+
+    private final int maxOutstandingPerTenant;
+    private final FrontendMetrics metrics;
+    private final Multiset<String> outstanding = HashMultiset.create();
+    private final QueryTurns turns = new QueryTurns();
+    private final List<Connection> queriers = new ArrayList<>();
+    private int firstQuerier;
+    private int slots;
+    private boolean closed;
+
+    /** Whether somebody looks for the next job. */
+    private boolean looking;
+
+    /** Whether something has changed since that began. */
+    private boolean news;
+
+    /** Where the jobs of one query come from. */
+    interface Source {
+
+        /**
+         * The next job for which there is {@code room}, or null if there is none now; must be
+         * quick. Asked by one thread at a time, perhaps once more after the source was removed. Say
+         * {@link JobQueue#wakeUp} when there is a job again, unless that is because of a job's
+         * outcome.
+         */
+        Offer next(Room room);
+
+        /** How many jobs it could hand out now if queriers had room. */
+        default int waitingJobs() {
+            return 0;
+        }
+    }
+
+    /**
+     * Queriers as they were when somebody began to look for a job.
+     *
+     * @param connected those that do jobs
+     * @param free those that can take another one, the one that is next first
+     * @param freeForScans those that can take a {@linkplain Job#isScan scan}, in the same order
+     * @param overloaded those that are so much busier than another that no job prefers them
+     */
+    record Room(
+            List<Connection> connected,
+            List<Connection> free,
+            List<Connection> freeForScans,
+            Set<Connection> overloaded) {
+
+        /**
+         * Whether a job can be given to somebody. One that was tried before waits for a querier
+         * that has not had it, as long as one is connected.
+         */
+        boolean isFor(boolean scan, Set<Connection> tried) {
+            return choose(scan, tried) != null;
+        }
+
+        /** Whether a new job has no choice of queriers, or the one that it prefers can take it. */
+        boolean suits(boolean scan, OptionalLong affinity) {
+            return connected.size() < 2 || affinity.isEmpty() || preferred(scan, affinity).isPresent();
+        }
+
+        private Optional<Connection> preferred(boolean scan, OptionalLong affinity) {
+            if (affinity.isEmpty() || connected.isEmpty()) {
+                return Optional.empty();
+            }
+            return Optional.of(connected.get(keysOf(connected).preferredFor(affinity.getAsLong())))
+                    .filter((scan ? freeForScans : free)::contains)
+                    .filter(querier -> !overloaded.contains(querier));
+        }
+
+        private Connection choose(Offer offer) {
+            return preferred(offer.scan, offer.affinity)
+                    .filter(_ -> offer.tried.isEmpty())
+                    .orElseGet(() -> choose(offer.scan, offer.tried));
+        }
+
+        /** The queriers that have all these features. */
+        Room supporting(Set<JobFeature> required) {
+            return required.isEmpty()
+                    ? this
+                    : new Room(
+                            supporting(connected, required),
+                            supporting(free, required),
+                            supporting(freeForScans, required),
+                            overloaded);
+        }
+
+        private static List<Connection> supporting(List<Connection> all, Set<JobFeature> required) {
+            return all.stream().filter(querier -> querier.features.containsAll(required)).toList();
+        }
+
+        private Connection choose(boolean scan, Set<Connection> tried) {
+            boolean all = tried.containsAll(connected);
+            for (Connection querier : scan ? freeForScans : free) {
+                if (all || !tried.contains(querier)) {
+                    return querier;
+                }
+            }
+            return null;
+        }
+    }
+
+    /**
+     * A job that is to be given to a querier, for which there {@linkplain Room#isFor is room}.
+     *
+     * @param scan whether it is a {@linkplain Job#isScan scan}
+     * @param tried queriers that have been given the job before; the one that gets it now is added
+     * @param required the features that its querier must have
+     * @param affinity its {@link Affinity}
+     */
+    record Offer(Assignment job, boolean scan, Set<Connection> tried, Set<JobFeature> required, OptionalLong affinity) {
+
+        Offer(Assignment job, boolean scan, Set<Connection> tried) {
+            this(job, scan, tried, Set.of(), OptionalLong.empty());
+        }
+    }
+
+    /**
+     * A job that was given to a querier, which must report one outcome: {@link #succeed}, {@link
+     * #fail}, {@link #lost} or {@link #returned}. Thread-safe.
+     */
+    public interface Assignment {
+
+        Job job();
+
+        JobControl control();
+
+        /**
+         * Has a listener called once nobody wants the job's result any more; at once if that is so
+         * already. The outcome is still to be reported, when the querier has room for another job.
+         */
+        void onCancel(Runnable listener);
+
+        /** The job is done. */
+        void succeed(JobResult result);
+
+        /** The job cannot be done; the query fails, unless it helps to split the job. */
+        void fail(Throwable cause);
+
+        /** The querier went away or did not answer; another one may do the job, a few times. */
+        void lost(String reason);
+
+        /** The querier has not done the job, for no fault of the job's; another one does it. */
+        void returned();
+    }
+
+    /** Does jobs: a querier, or threads of this process. */
+    public interface Worker {
+
+        /**
+         * Takes a job; must be quick. Not more at a time than there are slots.
+         *
+         * @return false if it takes no more jobs, neither this one nor any other
+         */
+        boolean give(Assignment job);
+
+        /** There will be no further jobs. */
+        void dismiss();
+
+        /** Its features; asked once, when it connects. It gets no job that requires others. */
+        default Set<JobFeature> features() {
+            return JobFeature.ALL;
+        }
+
+        /** Its name, from which all query-frontends derive the jobs that prefer it. */
+        default String name() {
+            return "";
+        }
+    }
+
+    /**
+     * A queue.
+     *
+     * @param maxOutstandingPerTenant queries of a tenant, being answered or waiting; more are
+     *     refused
+     */
+    public JobQueue(int maxOutstandingPerTenant, FrontendMetrics metrics) {
+        this.maxOutstandingPerTenant = maxOutstandingPerTenant;
+        this.metrics = metrics;
+        metrics.watchWaitingJobs(this::waitingJobs);
+    }
+
+    private int waitingJobs() {
+        List<QueryTurns.Turn> queries;
+        synchronized (this) {
+            queries = turns.inOrder();
+        }
+        return queries.stream().mapToInt(query -> query.source().waitingJobs()).sum();
+    }
+
+    /**
+     * Admits a query of a tenant; close what this returns when it has ended.
+     *
+     * @throws QueueFullException if the tenant has too many already
+     */
+    synchronized Admission admit(String tenant) {
+        if (outstanding.count(tenant) >= maxOutstandingPerTenant) {
+            metrics.discarded(tenant);
+            throw new QueueFullException();
+        }
+        outstanding.add(tenant);
+        metrics.queueLength(tenant, outstanding.count(tenant));
+        return new Admission(tenant);
+    }
+
+    /** A query that was let in. */
+    final class Admission implements AutoCloseable {
+        private final String tenant;
+
+        private Admission(String tenant) {
+            this.tenant = tenant;
+        }
+
+        /** Offers jobs. */
+        void add(Source source) {
+            synchronized (JobQueue.this) {
+                turns.add(tenant, source);
+            }
+            wakeUp();
+        }
+
+        /** Takes the offer back. */
+        void remove(Source source) {
+            synchronized (JobQueue.this) {
+                turns.remove(tenant, source);
+            }
+        }
+
+        @Override
+        public void close() {
+            synchronized (JobQueue.this) {
+                outstanding.remove(tenant);
+                metrics.queueLength(tenant, outstanding.count(tenant));
+            }
+        }
+    }
+
+    /**
+     * Connects a querier, which is given jobs from now on.
+     *
+     * @param slots how many it does at a time
+     * @param scans how many of these may be {@linkplain Job#isScan scans}
+     * @param waitingScans further scans that it takes, which mostly wait for a bucket
+     */
+    public Connection connect(int slots, int scans, int waitingScans, Worker worker) {
+        Connection connection = new Connection(scans, waitingScans, worker);
+        String name = worker.name();
+        boolean tooLate;
+        synchronized (this) {
+            tooLate = closed;
+            if (!tooLate) {
+                connection.key = unusedKey(name);
+                queriers.add(connection);
+                connection.setSlots(slots);
+            }
+        }
+        if (tooLate) {
+            worker.dismiss();
+        } else {
+            wakeUp();
+        }
+        return connection;
+    }
+
+    /** Queriers on one host have the same name, unless their ids are configured. */
+    private long unusedKey(String name) {
+        Set<Long> used = queriers.stream().map(querier -> querier.key).collect(Collectors.toSet());
+        long key = Rendezvous.key(name);
+        for (int n = 2; used.contains(key); n++) {
+            key = Rendezvous.key(name + '#' + n);
+        }
+        return key;
+    }
+
+    private static QuerierKeys keysOf(List<Connection> some) {
+        return new QuerierKeys(some.stream().mapToLong(querier -> querier.key).toArray());
+    }
+
+    /** The queriers that take jobs and have a feature. */
+    synchronized QuerierKeys queriersWith(JobFeature feature) {
+        return keysOf(queriers.stream().filter(each -> each.slots > 0 && each.features.contains(feature)).toList());
+    }
+
+    /** A querier that takes jobs; {@link #close} when it does no more. Thread-safe. */
+    public final class Connection implements AutoCloseable {
+        private final int scans;
+        private final int waitingScans;
+        private final Worker worker;
+        private final Set<JobFeature> features;
+        private long key;
+        private int slots;
+        private int busy;
+        private int scanning;
+
+        private Connection(int scans, int waitingScans, Worker worker) {
+            this.scans = scans;
+            this.waitingScans = waitingScans;
+            this.worker = worker;
+            this.features = worker.features();
+        }
+
+        /** Scans take its slots only when those for waiting scans are full. */
+        private boolean hasFreeSlot() {
+            return busy - Math.min(scanning, waitingScans) < slots;
+        }
+
+        private boolean hasRoomForScan() {
+            return scanning < waitingScans || hasFreeSlot() && scanning - waitingScans < scans;
+        }
+
+        private int scanSlots() {
+            return slots == 0 ? 0 : Math.min(slots, scans) + waitingScans;
+        }
+
+        /** Says how many jobs it can do at a time from now on; it may have more at the moment. */
+        public void resize(int count) {
+            synchronized (JobQueue.this) {
+                if (!queriers.contains(this)) {
+                    return;
+                }
+                setSlots(count);
+            }
+            wakeUp();
+        }
+
+        private void setSlots(int count) {
+            JobQueue.this.slots += count - slots;
+            slots = count;
+            metrics.connectedSlots(JobQueue.this.slots);
+        }
+
+        private int compareLoad(Connection other) {
+            return Long.compare((long) busy * other.slots, (long) other.busy * slots);
+        }
+
+        private void ended(QueryTurns.Turn turn, boolean scan, long nanos) {
+            synchronized (JobQueue.this) {
+                turns.ended(turn, nanos);
+                busy--;
+                scanning -= scan ? 1 : 0;
+            }
+            wakeUp();
+        }
+
+        /** It is given no further jobs. Those that it has must still be reported. */
+        @Override
+        public void close() {
+            synchronized (JobQueue.this) {
+                if (!queriers.remove(this)) {
+                    return;
+                }
+                setSlots(0);
+            }
+            // A job may have waited for this one, as all others had tried it.
+            wakeUp();
+        }
+    }
+
+    /** A job under way; its outcome makes room for another one. */
+    private static final class Given implements Assignment {
+        private final Assignment assignment;
+        private final QueryTurns.Turn turn;
+        private final Connection querier;
+        private final boolean scan;
+        private final long began = System.nanoTime();
+        private final AtomicBoolean ended = new AtomicBoolean();
+
+        Given(Offer offer, QueryTurns.Turn turn, Connection querier) {
+            this.assignment = offer.job();
+            this.turn = turn;
+            this.querier = querier;
+            this.scan = offer.scan();
+        }
+
+        @Override
+        public Job job() {
+            return assignment.job();
+        }
+
+        @Override
+        public JobControl control() {
+            return assignment.control();
+        }
+
+        @Override
+        public void onCancel(Runnable listener) {
+            assignment.onCancel(listener);
+        }
+
+        private void end(Runnable outcome) {
+            try {
+                outcome.run();
+            } finally {
+                // Once, also where an outcome that cannot be taken in is followed by a failure.
+                if (ended.compareAndSet(false, true)) {
+                    querier.ended(turn, scan, System.nanoTime() - began);
+                }
+            }
+        }
+
+        @Override
+        public void succeed(JobResult result) {
+            end(() -> assignment.succeed(result));
+        }
+
+        @Override
+        public void fail(Throwable cause) {
+            end(() -> assignment.fail(cause));
+        }
+
+        @Override
+        public void lost(String reason) {
+            end(() -> assignment.lost(reason));
+        }
+
+        @Override
+        public void returned() {
+            end(assignment::returned);
+        }
+    }
+
+    /**
+     * Gives jobs until there are none, or nobody has room, or somebody else sees to it. Also for a
+     * source that had no job and may have one now.
+     */
+    void wakeUp() {
+        for (Given next = nextGiven(); next != null; next = nextGiven()) {
+            if (!next.querier.worker.give(next)) {
+                // First, or it would be given the same job again.
+                next.querier.close();
+                next.returned();
+            }
+        }
+    }
+
+    /** The next job, or null if there is none now or somebody else looks for it. */
+    private Given nextGiven() {
+        Round round = beginToLook();
+        try {
+            while (round != null) {
+                Given found = find(round);
+                if (found != null) {
+                    return found; // whoever gives it away looks again afterwards
+                }
+                round = lookAgain();
+            }
+            return null;
+        } finally {
+            if (round != null) {
+                endToLook();
+            }
+        }
+    }
+
+    /** What there is to look through: queriers with room, and the queries to ask, in order. */
+    private record Round(Room room, List<QueryTurns.Turn> turns) {}
+
+    private synchronized Round beginToLook() {
+        if (looking) {
+            news = true;
+            return null;
+        }
+        looking = true;
+        return newRound();
+    }
+
+    /** Another round if there is news; else null, and nobody looks any more. */
+    private synchronized Round lookAgain() {
+        looking = news;
+        return looking ? newRound() : null;
+    }
+
+    private synchronized void endToLook() {
+        looking = false;
+    }
+
+    private Round newRound() {
+        news = false;
+        Room room = room();
+        boolean isFull = room.free().isEmpty() && room.freeForScans().isEmpty();
+        return new Round(room, isFull ? List.of() : turns.inOrder());
+    }
+
+    /** Of those with room the one with the least to do; those with equally much take turns. */
+    private Room room() {
+        List<Connection> connected = new ArrayList<>();
+        for (int i = 0; i < queriers.size() && !closed; i++) {
+            Connection querier = queriers.get((firstQuerier + i) % queriers.size());
+            if (querier.slots > 0) {
+                connected.add(querier);
+            }
+        }
+        List<Connection> byLoad = connected.stream().sorted(Connection::compareLoad).toList();
+        return new Room(
+                connected,
+                byLoad.stream().filter(Connection::hasFreeSlot).toList(),
+                byLoad.stream().filter(Connection::hasRoomForScan).toList(),
+                byLoad.stream()
+                        .filter(querier -> querier.busy >= 2 * byLoad.getFirst().busy + OVERLOAD_JOBS)
+                        .collect(Collectors.toSet()));
+    }
+
+    /**
+     * Asks queries for a job until one has it. Nobody else gives jobs meanwhile, so there is still
+     * room for it, unless its querier is leaving: then it gives the job back.
+     */
+    private Given find(Round round) {
+        for (QueryTurns.Turn turn : round.turns()) {
+            Offer offer = turn.source().next(round.room());
+            if (offer != null) {
+                Connection querier = round.room().supporting(offer.required()).choose(offer);
+                offer.tried().add(querier);
+                take(turn, querier, offer.scan());
+                return new Given(offer, turn, querier);
+            }
+        }
+        return null;
+    }
+
+    private synchronized void take(QueryTurns.Turn turn, Connection querier, boolean scan) {
+        turns.taken(turn);
+        querier.busy++;
+        querier.scanning += scan ? 1 : 0;
+        firstQuerier = (firstQuerier + 1) % Math.max(1, queriers.size());
+    }
+
+    /** Whether no query is admitted, offers jobs, or has one under way. */
+    synchronized boolean isIdle() {
+        return outstanding.isEmpty()
+                && turns.isEmpty()
+                && queriers.stream().allMatch(querier -> querier.busy == 0);
+    }
+
+    /** Whether a querier that takes jobs has a feature. False if there is no querier. */
+    public boolean supports(JobFeature feature) {
+        return queriersWith(feature).count() > 0;
+    }
+
+    /** How many jobs queriers can do at a time, all together. */
+    public synchronized int slots() {
+        return slots;
+    }
+
+    /** How many {@linkplain Job#isScan scans} they take at a time. */
+    synchronized int scanSlots() {
+        return queriers.stream().mapToInt(Connection::scanSlots).sum();
+    }
+
+    /** Lets queriers go. */
+    @Override
+    public void close() {
+        List<Connection> left;
+        synchronized (this) {
+            closed = true;
+            left = List.copyOf(queriers);
+        }
+        left.forEach(querier -> querier.worker.dismiss());
+    }
+}

@@ -1,0 +1,76 @@
+package io.tempo.querier.frontend.split;
+
+import io.tempo.core.model.HashRange;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.split.FragmentSource;
+import io.tempo.core.split.TraceChains;
+import io.tempo.querier.job.PlannedJob;
+import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.job.Task;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Follows {@link TraceChains} from the known fragments of a query's traces into further sources.
+ */
+public final class ChainLookup {
+
+    private ChainLookup() {}
+
+    /**
+     * Returns the further fragments, by source.
+     *
+     * @param fragments those whose neighbours may not all have been searched
+     * @param searched the {@linkplain SourceSlice#key keys} of the sources that were
+     * @param range has the hashes of all these traces
+     * @param usesRanges whether blocks are asked only for the traces in their hash range
+     */
+    public static List<SourceSlice> follow(
+            SplitContext context,
+            List<SourceSlice> fragments,
+            Stream<SourceSlice> sources,
+            Set<Object> searched,
+            HashRange range,
+            boolean usesRanges)
+            throws InterruptedException {
+        List<SourceSlice> found = new ArrayList<>();
+        if (fragments.isEmpty()) {
+            return found;
+        }
+        Task.FindSplit lookup = Task.FindSplit.lookupIn(range);
+        TraceChains<SourceSlice> chains =
+                new TraceChains<>(
+                        sources.filter(source -> !usesRanges || source.hashRange().overlaps(range))
+                                .filter(source -> !searched.contains(source.key()))
+                                .toList(),
+                        SourceSlice::times,
+                        FragmentSource::areNeighbours);
+        fragments.forEach(fragment -> chains.add(fragment.with(TraceIds.NONE), fragment.traces()));
+        for (var lookups = chains.next(); !lookups.isEmpty(); lookups = chains.next()) {
+            List<PlannedJob> jobs = new ArrayList<>();
+            for (SourceSlice source : lookups.keySet()) {
+                TraceIds possible =
+                        (usesRanges ? source.hashRange() : HashRange.ALL)
+                                .select(lookups.get(source));
+                if (!possible.isEmpty()) {
+                    List<SourceSlice> asked = List.of(source.with(possible));
+                    jobs.add(JoinPlanner.jobOn(lookup, asked, source.times()));
+                }
+            }
+            context.runInOrder(
+                    jobs,
+                    (job, result) -> {
+                        SourceSlice asked = ((Scope.Shares) job.job().scope()).shares().getFirst();
+                        List<TraceIds> traces = lookup.answerOf(result).bySource();
+                        chains.add(asked.with(TraceIds.NONE), TraceIds.union(traces));
+                    });
+        }
+        chains.fragments().forEach((source, traces) -> found.add(source.with(traces)));
+        found.removeIf(fragment -> searched.contains(fragment.key()));
+        return found;
+    }
+}

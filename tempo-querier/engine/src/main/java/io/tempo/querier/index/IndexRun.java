@@ -1,0 +1,139 @@
+package io.tempo.querier.index;
+
+import com.google.common.collect.Lists;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexStore;
+import io.tempo.core.index.rollup.RollupQuery;
+import io.tempo.core.index.search.IndexPredicate;
+import io.tempo.core.index.search.IndexSearch.Window;
+import io.tempo.core.memory.MemoryCategory;
+import io.tempo.core.memory.QueryAccount;
+import io.tempo.core.memory.Reservation;
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.traceql.metrics.PartialSeries;
+import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.IndexQuery;
+import io.tempo.querier.job.IndexTask;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.Scope;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+
+/** Runs one job with an {@link IndexTask}. For one thread. */
+public final class IndexRun {
+
+    private final IndexStore indexes;
+    private final IndexReads reads;
+    private final Scope.Places scope;
+
+    /** Holds what the job has found until it ends. The caller then reserves the result. */
+    private final Reservation found;
+
+    private IndexRun(IndexStore indexes, IndexReads reads, Scope.Places scope, Reservation found) {
+        this.indexes = indexes;
+        this.reads = reads;
+        this.scope = scope;
+        this.found = found;
+    }
+
+    /**
+     * Runs a job on the calling thread, which must hold no memory of another job. Its scope has
+     * either stored blocks or local ones.
+     *
+     * @param maxHeadBytes the heap for index files that stay open during the job
+     * @param check throws if the query is over
+     * @throws CancellationException if the thread is interrupted; it then stays so
+     * @throws io.tempo.core.traceql.metrics.SeriesLimitException as a scan does
+     */
+    public static JobResult run(
+            Job job, IndexStore indexes, QueryAccount account, long maxHeadBytes, Runnable check) {
+        if (!(job.task() instanceof IndexTask<?> task
+                && job.scope() instanceof Scope.Places scope)) {
+            throw new IllegalArgumentException("expected an index job on a list of blocks");
+        }
+        try (IndexReads reads = new IndexReads(account, maxHeadBytes, check);
+                Reservation found = account.reserve(MemoryCategory.RESULT)) {
+            IndexRun run = new IndexRun(indexes, reads, scope, found);
+            Answer answer =
+                    switch (task) {
+                        case IndexTask.Select select -> run.select(select);
+                        case IndexTask.Sum sum ->
+                                new SummedFactsReader(indexes, reads, sum, scope.blocks())
+                                        .read(found::force);
+                    };
+            return new JobResult(answer, JobWork.NONE);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new CancellationException("the job was interrupted");
+        }
+    }
+
+    private Answer.Selection select(IndexTask.Select task) throws InterruptedException {
+        List<BlockPart> local = Lists.transform(scope.recent(), BlockPart.class::cast);
+        List<BlockMeta> blocks =
+                local.isEmpty() ? scope.blocks() : Lists.transform(local, BlockPart::meta);
+        FileSelection selection = new FileSelection(reads, indexes, blocks, window(task.query()));
+        FileOpener opener = new FileOpener(indexes, reads, selection);
+        if (local.isEmpty()) {
+            opener.openStored(blocks, task.files());
+        } else {
+            opener.openLocal(local);
+        }
+        return selection.toAnswer(blocks, ask(task.query(), selection));
+    }
+
+    private static Window window(IndexQuery query) {
+        return switch (query) {
+            case IndexQuery.Match match -> match.window();
+            case IndexQuery.Rollups rollups -> rollups.task().window();
+            case IndexQuery.Tags tags -> tags.task().window();
+            case IndexQuery.OtherTags others -> others.task().window();
+        };
+    }
+
+    private Optional<Answer> ask(IndexQuery query, FileSelection selection)
+            throws InterruptedException {
+        return switch (query) {
+            case IndexQuery.Match match -> {
+                match(match, selection);
+                yield Optional.empty();
+            }
+            case IndexQuery.Rollups rollups -> Optional.of(rollups(rollups, selection));
+            case IndexQuery.Tags tags -> Optional.of(IndexedTags.collect(selection, tags.task()));
+            case IndexQuery.OtherTags others -> {
+                IndexedTags.excludeKnown(selection, others.task(), others.known());
+                yield Optional.empty();
+            }
+        };
+    }
+
+    private static void match(IndexQuery.Match query, FileSelection selection)
+            throws InterruptedException {
+        selection.exclude(query.condition());
+        if (query.findsStripes() && !query.condition().equals(IndexPredicate.ALWAYS)) {
+            selection.findStripes(query.condition());
+        }
+        if (query.findsDurations()) {
+            selection.findDurations();
+        }
+    }
+
+    private Answer rollups(IndexQuery.Rollups query, FileSelection selection)
+            throws InterruptedException {
+        PartialSeries series = query.task().plan().empty(found::force);
+        Optional<RollupQuery> rollups = RollupQuery.of(query.task().plan());
+        if (query.acceptsAnyExemplars()) {
+            rollups = rollups.flatMap(RollupQuery::withAnyExemplars);
+        }
+        // Empty if the query-frontend is of a later release, whose rollups answer more.
+        if (rollups.isPresent()) {
+            RollupAnswers.add(rollups.get(), selection, selection.indexed(), series);
+        }
+        return new Answer.Series(series);
+    }
+}

@@ -1,0 +1,195 @@
+package io.tempo.querier.job;
+
+import io.opentelemetry.proto.trace.v1.Span;
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.index.facts.SummedFacts;
+import io.tempo.core.index.file.Cacheable;
+import io.tempo.core.jobs.SpanPlace;
+import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.HashRange;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.search.TagValues;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.core.search.TypedValue;
+import io.tempo.core.traceql.metrics.PartialSeries;
+import io.tempo.querier.facts.FactResult;
+import io.tempo.querier.facts.JoinResult;
+
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** What a job found. */
+public sealed interface Answer {
+
+    /** Heap bytes that this takes, roughly. */
+    long memoryBytes();
+
+    private static long bytesOf(Stream<String> tags) {
+        return tags.mapToLong(tag -> TagValues.ENTRY_BYTES + tag.length()).sum();
+    }
+
+    /**
+     * The traces that match, the first in the order of the search. One that was found in several
+     * fragments is there twice, as {@link io.tempo.core.search.TopTraces#parts} says.
+     *
+     * @param moment when a partition of the span log was looked at; see {@link
+     *     io.tempo.core.recent.RecentView#moment}. 0 for other sources
+     * @param failing for each of some tests that a fragment of every match passes, the split traces
+     *     whose fragment in the job's source is known to fail it
+     */
+    record Traces(List<TraceMatch> traces, long moment, List<TraceIds> failing) implements Answer {
+
+        @Override
+        public long memoryBytes() {
+            long bytes = failing.stream().mapToLong(TraceIds::memoryBytes).sum();
+            for (TraceMatch trace : traces) {
+                bytes += trace.memoryBytes();
+            }
+            return bytes;
+        }
+    }
+
+    /** Keys of attributes. */
+    record Names(Map<AttributeScope, List<String>> names) implements Answer {
+        @Override
+        public long memoryBytes() {
+            return bytesOf(names.values().stream().flatMap(List::stream));
+        }
+    }
+
+    /** Values of a tag. */
+    record Values(List<TypedValue> values) implements Answer {
+        @Override
+        public long memoryBytes() {
+            return bytesOf(values.stream().map(TypedValue::value));
+        }
+    }
+
+    /** What a metrics query counts and measures. */
+    record Series(PartialSeries series) implements Answer {
+
+        @Override
+        public long memoryBytes() {
+            return series.memoryBytes();
+        }
+    }
+
+    /** What the diagnosis has asked of rows. */
+    record Rows(FactResult rows) implements Answer {
+        @Override
+        public long memoryBytes() {
+            return rows.memoryBytes();
+        }
+    }
+
+    /** What a join of the diagnosis has found. */
+    record Joined(JoinResult result) implements Answer {
+
+        @Override
+        public long memoryBytes() {
+            return result.memoryBytes();
+        }
+    }
+
+    /**
+     * What indexes say about the blocks of a job.
+     *
+     * @param choices one for each block, in the order of the job's scope
+     * @param dayFiles how many day files were read
+     * @param found the series or tags that the indexes have
+     */
+    record Selection(List<BlockChoice> choices, int dayFiles, Optional<Answer> found) implements Answer {
+
+        @Override
+        public long memoryBytes() {
+            return (long) BlockChoice.BYTES * choices.size() + found.map(Answer::memoryBytes).orElse(0L);
+        }
+    }
+
+    /**
+     * Sums of day files.
+     *
+     * @param terms have the type of the section's pages, and must not be modified
+     * @param blocks the positions in the job's scope of the blocks that the terms include
+     */
+    record Sums(SummedFacts<?> section, List<? extends Cacheable> terms, BitSet blocks) implements Answer {
+
+        @Override
+        public long memoryBytes() {
+            return terms.stream().mapToLong(Cacheable::memoryBytes).sum();
+        }
+    }
+
+    /** Where traces lie: one for each trace and each source that has spans of it. */
+    record Places(List<TraceLocation> places) implements Answer {
+
+        /** Of one source, about. */
+        private static final long BYTES = 128;
+
+        @Override
+        public long memoryBytes() {
+            return BYTES * places.size();
+        }
+    }
+
+    /**
+     * Spans of a trace without their attributes, the oldest that a source has.
+     *
+     * @param next where those begin that the answer had no room for; empty if there are none
+     */
+    record Outline(TraceOutline spans, Optional<SpanPlace> next) implements Answer {
+
+        @Override
+        public long memoryBytes() {
+            return spans.memoryBytes();
+        }
+    }
+
+    /**
+     * Spans of a trace, the oldest that all the sources asked have together.
+     *
+     * @param next where those begin that the answer had no room for; empty if there are none
+     * @param isFiltered whether there are others, which were not wanted
+     */
+    record Spans(TracesData spans, Optional<Span> next, boolean isFiltered) implements Answer {
+
+        /** What the objects of a decoded trace take, about, for a byte of its encoded form. */
+        private static final long FACTOR = 4;
+
+        /** Memory that a decoded trace takes, roughly. */
+        public static long memoryBytes(long encodedBytes) {
+            return FACTOR * encodedBytes;
+        }
+
+        @Override
+        public long memoryBytes() {
+            return memoryBytes(spans.getSerializedSize());
+        }
+    }
+
+    /**
+     * Ids of traces.
+     *
+     * @param bySource those of each source that was asked; empty if none has answered
+     * @param times of a live-store's spans, in unix nanoseconds; empty if it has none
+     * @param ranges hash ranges that cover a live-store's traces; empty if they were not measured
+     */
+    record Ids(List<TraceIds> bySource, Optional<Bounds> times, List<HashRange> ranges) implements Answer {
+
+        public static final Ids NONE = new Ids(List.of());
+
+        /** Only ids. */
+        public Ids(List<TraceIds> bySource) {
+            this(bySource, Optional.empty(), List.of());
+        }
+
+        @Override
+        public long memoryBytes() {
+            return bySource.stream().mapToLong(TraceIds::memoryBytes).sum();
+        }
+    }
+}

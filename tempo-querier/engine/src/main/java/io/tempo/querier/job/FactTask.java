@@ -1,0 +1,53 @@
+package io.tempo.querier.job;
+
+import com.google.common.base.Suppliers;
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
+
+import io.tempo.core.jobs.RowsMessages;
+import io.tempo.querier.facts.FactQuery;
+import io.tempo.querier.facts.FactQueryCodec;
+
+import java.util.function.Supplier;
+
+/** Answers a query of the diagnosis from the rows of a source. Immutable. */
+public final class FactTask implements Task<Answer.Rows> {
+    private final FactQuery question;
+    private final long queryStartNanos;
+    private final Supplier<RowsMessages.Query> message;
+    private final Supplier<HashCode> digest;
+
+    /**
+     * Creates a task that must see the spans acknowledged before {@code queryStartNanos}, a value
+     * of {@link System#nanoTime}.
+     */
+    public FactTask(FactQuery question, long queryStartNanos) {
+        this.question = question;
+        this.queryStartNanos = queryStartNanos;
+        this.message = Suppliers.memoize(() -> FactQueryCodec.encode(question));
+        this.digest =
+                Suppliers.memoize(() -> Hashing.sha256().hashBytes(message.get().toByteArray()));
+    }
+
+    public FactQuery question() {
+        return question;
+    }
+
+    /** Returns the {@link System#nanoTime} at which the query began, or a later one. */
+    public long queryStartNanos() {
+        return queryStartNanos;
+    }
+
+    /** Returns the message of the query, which all its jobs share. */
+    public RowsMessages.Query message() {
+        return message.get();
+    }
+
+    /**
+     * Returns the key under which results are cached: a digest of the serialized query, which is
+     * all that a querier knows of it. The query itself can hold megabytes of Bloom filters.
+     */
+    public Object key() {
+        return digest.get();
+    }
+}

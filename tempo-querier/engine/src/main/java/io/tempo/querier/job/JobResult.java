@@ -1,0 +1,62 @@
+package io.tempo.querier.job;
+
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.model.TraceIds;
+import io.tempo.querier.facts.FactResult;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * What came of a job.
+ *
+ * @param work what was done for it
+ * @param starts holds the start times of all traces and spans of the tables that were looked at, in
+ *     unix nanoseconds; empty if unknown. Any window around it selects all of them
+ * @param sections of the span log that a live-store has not left out, by the ids of their blocks;
+ *     empty if it has not said which
+ */
+public record JobResult(
+        Answer answer, JobWork work, Optional<Bounds> starts, Optional<List<UUID>> sections) {
+
+    /** A result that says nothing of sections. */
+    public JobResult(Answer answer, JobWork work, Optional<Bounds> starts) {
+        this(answer, work, starts, Optional.empty());
+    }
+
+    /** A result that says nothing of the times of its data. */
+    public JobResult(Answer answer, JobWork work) {
+        this(answer, work, Optional.empty());
+    }
+
+    /** A result without data, with the reasons why some is missing. */
+    public static JobResult empty(Job job, JobControl control, String... unreadable) {
+        Answer answer =
+                switch (job.task()) {
+                    case Task.OfTables<?> task -> task.begin(control, () -> TraceIds.NONE).answer();
+                    case Task.OfParts<?> task -> task.nothing();
+                    case FactTask task -> new Answer.Rows(new FactResult.Builder().build());
+                    case JoinTask task -> new Answer.Joined(task.query().begin().finish());
+                    case IndexTask<?> task -> throw new IllegalArgumentException("an index job reads no recent data");
+                    case Task.FindTraces task -> new Answer.Places(List.of());
+                    case Task.ReadTrace task ->
+                            new Answer.Spans(
+                                    TracesData.getDefaultInstance(), Optional.empty(), false);
+                    case Task.ReadOutline task ->
+                            new Answer.Outline(new TraceOutline(), Optional.empty());
+                };
+        return new JobResult(answer, JobWork.NONE.withUnreadable(List.of(unreadable)))
+                .withSections(List.of());
+    }
+
+    /** The same answer with another account of the work. */
+    public JobResult withWork(JobWork other) {
+        return new JobResult(answer, other, starts, sections);
+    }
+
+    public JobResult withSections(List<UUID> blocks) {
+        return new JobResult(answer, work, starts, Optional.of(blocks));
+    }
+}

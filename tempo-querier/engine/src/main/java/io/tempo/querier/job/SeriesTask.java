@@ -1,0 +1,214 @@
+package io.tempo.querier.job;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.columns.TraceTable;
+import io.tempo.core.index.flat.FlatQuery;
+import io.tempo.core.index.flat.FlatScan;
+import io.tempo.core.index.search.IndexPredicate;
+import io.tempo.core.index.search.IndexPredicates;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.search.TraceOrder;
+import io.tempo.core.traceql.Pipeline;
+import io.tempo.core.traceql.Query;
+import io.tempo.core.traceql.SpanRelations;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.engine.SearchStats;
+import io.tempo.core.traceql.metrics.MetricsPlan;
+import io.tempo.core.traceql.metrics.MetricsRequest;
+import io.tempo.core.traceql.metrics.PartialSeries;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongConsumer;
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/** What a metrics query counts and measures. Immutable. */
+public final class SeriesTask implements Task.OfTables<Answer.Series> {
+
+    /**
+     * The most traces of the baseline, and of the selection, in a comparison: a share is then right
+     * within 1.4 points.
+     */
+    private static final int SAMPLE_TRACES = 5_000;
+
+    /** Of a row group, since the data may fill only a little of the time range. */
+    private static final int LEAST_SAMPLE_TRACES = 64;
+
+    private final String query;
+    private final Query parsed;
+    private final MetricsPlan plan;
+private final int wholeSides;
+
+/** The share of the traces that count, by the hint of that name. */
+private final double subset;
+
+    /**
+     * A metrics query.
+     *
+     * @throws io.tempo.core.traceql.TraceQlException if the text is none
+     */
+    public SeriesTask(String query, MetricsRequest request) { this(query, request, 0); }
+
+/** Likewise, with {@link #wholeSides}. */
+public SeriesTask(String query, MetricsRequest request, int wholeSides) {
+        this.query = query;
+        this.parsed = TraceQl.parseAndValidate(query);
+        this.plan = MetricsPlan.of(parsed, request);
+this.wholeSides = wholeSides;
+this.subset = parsed.hints().findNumber("subset").filter(share -> share > 0).orElse(1.0);
+    }
+
+    public String query() {
+        return query;
+    }
+
+    public MetricsPlan plan() {
+        return plan;
+    }
+
+    /**
+     * Which of a comparison's baseline and selection are not sampled; see {@link
+     * PartialSeries#rareSides}.
+     */
+public int wholeSides() { return wholeSides; }
+
+/** Whether only a share of the traces counts. */
+public boolean isOfSubset() { return subset < 1; }
+
+    /** About how many stored traces the query may scan before it samples; empty for no limit. */
+    public Optional<Long> scanLimit() {
+        return parsed.hints().scanLimit();
+    }
+
+    @Override
+    public boolean usesIndex() {
+        return parsed.hints().usesIndex();
+    }
+
+    @Override
+    public IndexPredicate condition() {
+        return IndexPredicates.of(parsed);
+    }
+
+    @Override
+    public boolean needsWholeTraces() {
+        return parsed.hints().findBoolean("join").orElse(true) && SpanRelations.needsWholeTraces(parsed);
+    }
+
+    @Override
+    public List<Pipeline> fragmentFilters() {
+        return SpanRelations.fragmentFilters(parsed);
+    }
+
+    @Override
+    public boolean canFail() {
+        return plan.filters().stream().anyMatch(filter -> IndexPredicates.canFail(filter.pipeline()));
+    }
+
+    @Override
+    public Optional<FlatQuery> flatQuery() {
+        return usesIndex() && !isOfSubset() ? FlatQuery.of(plan) : Optional.empty();
+    }
+
+    @Override
+    public long startNanos() {
+        return plan.startNanos();
+    }
+
+    @Override
+    public long endNanos() {
+        return plan.endNanos();
+    }
+
+    @Override
+    public Object key() {
+        MetricsRequest request = plan.request();
+        long step = request.instant() ? 0 : request.axis().stepNanos();
+        return List.of("series", query, step, request.maxExemplars(), wholeSides);
+    }
+
+    /** A row group's part of the sample, by its part of the time range. */
+    private int sampleSize(BlockMeta block) {
+        long nanos = Math.min(block.endNanos(), endNanos()) - Math.max(block.startNanos(), startNanos());
+        double share = (double) nanos / (endNanos() - startNanos()) / Math.max(1, block.totalRecords());
+        return Math.max(LEAST_SAMPLE_TRACES, (int) (SAMPLE_TRACES * share));
+    }
+
+    @Override
+    public TableVisitor<Answer.Series> begin(JobControl control, Supplier<TraceIds> skipped) {
+        PartialSeries all = plan.empty();
+        LongPredicate durations = SpanRelations.traceDurations(parsed);
+        return new TableVisitor<>() {
+            @Override
+            public boolean mayGainFrom(TraceTable table) {
+                return plan.mayMatch(table);
+            }
+
+            @Override
+            public boolean wants(TraceId id, long startNanos, long durationNanos) {
+                return durations.test(durationNanos);
+            }
+
+            @Override
+            public boolean readAhead(TraceTable table) {
+                return plan.readAhead(table);
+            }
+
+            @Override
+            public void visit(TraceTable table, SearchStats stats) {
+                if (!isOfSubset()) {
+                    add(table, stats);
+                    return;
+                }
+                int[] traces =
+                        IntStream.range(0, table.traceCount())
+                                .filter(
+                                        trace ->
+                                                TraceOrder.shareUpTo(table.traceId(trace)) < subset)
+                                .toArray();
+                if (traces.length > 0) {
+                    add(table.select(traces), stats);
+                }
+            }
+
+            private void add(TraceTable table, SearchStats stats) {
+                // Twice: arrays are copied when they grow, and when they are added.
+                LongConsumer growth = bytes -> control.hold(all.memoryBytes() + 2 * bytes);
+                all.add(plan.evaluate(table, skipped.get(), stats, control::isCancelled, growth));
+                control.hold(all.memoryBytes());
+            }
+
+            @Override
+            public void visit(FlatScan scan, BlockMeta block) {
+                if (!plan.comparesAttributes()) {
+                    TableVisitor.super.visit(scan, block);
+                    return;
+                }
+                PartialSeries own =
+                        plan.empty(bytes -> control.hold(all.memoryBytes() + 2 * bytes));
+                scan.compare(plan, skipped.get(), own, control::isCancelled)
+                        .addSample(sampleSize(block), wholeSides);
+                all.add(own);
+                control.hold(all.memoryBytes());
+            }
+
+            @Override
+            public boolean needsAttributes() {
+                return plan.readsAllAttributes();
+            }
+
+            @Override
+            public boolean dependsOnParts() {
+                return plan.isApproximate();
+            }
+
+            @Override
+            public Answer.Series answer() {
+                return new Answer.Series(all);
+            }
+        };
+    }
+}

@@ -1,0 +1,79 @@
+package io.tempo.querier.job;
+
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.model.HashRange;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceIds;
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.recent.LivePart;
+import io.tempo.core.recent.RecentPart;
+import io.tempo.core.split.FragmentSource;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A source, and the split traces of which it has a fragment.
+ *
+ * @param source a whole block, spans in memory, or partitions of the span log
+ * @param times of its spans, in unix nanoseconds
+ */
+public record SourceSlice(TenantId tenant, Scope source, Bounds times, TraceIds traces) {
+    public static SourceSlice of(TenantId tenant, BlockMeta block) {
+        return new SourceSlice(
+                tenant,
+                new Scope.StoredBlock(block, 0, Integer.MAX_VALUE),
+                FragmentSource.timesOf(block),
+                TraceIds.NONE);
+    }
+
+    public static SourceSlice of(TenantId tenant, RecentPart part) {
+        Scope source =
+                switch (part) {
+                    case LivePart live -> new Scope.Live(live);
+                    case BlockPart block -> new Scope.LocalBlock(block, 0, block.rowGroupCount());
+                };
+        return new SourceSlice(
+                tenant, source, new Bounds(part.startNanos(), part.endNanos()), TraceIds.NONE);
+    }
+
+    public SourceSlice with(TraceIds some) {
+        return new SourceSlice(tenant, source, times, some);
+    }
+
+    /** The block, if it is in object storage. */
+    public Optional<BlockMeta> stored() {
+        return source instanceof Scope.StoredBlock block
+                ? Optional.of(block.meta())
+                : Optional.empty();
+    }
+
+    /** The hash range of its traces; {@link HashRange#ALL} unless it is a stored block. */
+    public HashRange hashRange() {
+        return stored().map(BlockMeta::hashRange).orElse(HashRange.ALL);
+    }
+
+    /** Equal for all shares of a source. */
+    public Object key() {
+        return keyOf(tenant, source);
+    }
+
+    /** The {@link #key} of the source of which a scope has some or all. */
+    public static Object keyOf(TenantId tenant, Scope scope) {
+        return List.of(
+                tenant,
+                switch (scope) {
+                    case Scope.StoredBlock stored -> stored.meta().blockId();
+                    case Scope.LocalBlock local -> local.part().blockId();
+                    case Scope.Partitions partitions -> partitions.numbers();
+                    case Scope.Live live -> live.part().blockId();
+                    case Scope.Places _, Scope.Shares _ -> scope;
+                });
+    }
+
+    /** The times of all of some sources, at least one. */
+    public static Bounds timesOf(List<SourceSlice> sources) {
+        return sources.stream().map(SourceSlice::times).reduce(Bounds::union).orElseThrow();
+    }
+}

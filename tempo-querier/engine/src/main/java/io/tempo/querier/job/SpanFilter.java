@@ -1,0 +1,97 @@
+package io.tempo.querier.job;
+
+import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.columns.SpanTable;
+import io.tempo.core.columns.TableWithoutLogs;
+import io.tempo.core.index.search.IndexPredicate;
+import io.tempo.core.index.search.IndexPredicates;
+import io.tempo.core.traceql.Pipeline;
+import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
+import io.tempo.core.traceql.TagQuery;
+import io.tempo.core.traceql.TraceFilterQuery;
+import io.tempo.core.traceql.engine.QueryPlan;
+import io.tempo.core.traceql.engine.SpanSet;
+import io.tempo.core.traceql.engine.TableEvaluation;
+
+import java.util.BitSet;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+
+/** Which spans a question is about. Immutable. */
+public final class SpanFilter {
+
+    /** All spans. */
+    public static final SpanFilter ALL = new SpanFilter("", null);
+
+    private final String text;
+    private final QueryPlan plan;
+
+    private SpanFilter(String text, SpansetFilter filter) {
+        this.text = text;
+        this.plan =
+                filter == null ? null : QueryPlan.of(new Pipeline(List.of(filter), filter.at()));
+    }
+
+    /**
+     * What a query, maybe half-written, can filter by.
+     *
+     * @param maxConditionGroups alternatives that the filter may have
+     * @throws TagQuery.TooManyGroupsException if it has more
+     */
+    public static SpanFilter of(String text, int maxConditionGroups) {
+        return TagQuery.parse(text, maxConditionGroups)
+                .filter()
+                .map(filter -> new SpanFilter(text, filter))
+                .orElse(ALL);
+    }
+
+    /**
+     * A filter of a trace's spans, one by one.
+     *
+     * @throws IllegalArgumentException as {@link TraceFilterQuery#parse}
+     */
+    public static SpanFilter ofTrace(String text) {
+        return new SpanFilter(text, TraceFilterQuery.parse(text));
+    }
+
+    /**
+     * The spans that match, as ordinals of the columns; none that repeats another.
+     *
+     * @param cancelled as in {@link QueryPlan#evaluate}
+     */
+    public BitSet matches(SpanColumns columns, BooleanSupplier cancelled) {
+        SpanTable table = new SpanTable(columns);
+        int[] spans = table.layout().spans;
+        BitSet matches = new BitSet(columns.spanCount);
+        if (plan == null) {
+            for (int s = 0; s < table.spanCount(); s++) {
+                matches.set(spans[s]);
+            }
+            return matches;
+        }
+        TableEvaluation evaluation = plan.evaluate(TableWithoutLogs.withRecords(table), 0, 0, cancelled);
+        for (int t = 0; t < table.traceCount(); t++) {
+            for (SpanSet set : evaluation.spanSets(t)) {
+                for (int i = 0; i < set.size(); i++) {
+                    matches.set(spans[set.span(i)]);
+                }
+            }
+        }
+        return matches;
+    }
+
+    /** As it was written; "" for all spans. */
+    public String text() {
+        return text;
+    }
+
+    /** What a row group must have for any of its spans to match. */
+    IndexPredicate condition() {
+        return plan == null ? IndexPredicate.ALWAYS : IndexPredicates.of(plan.pipeline());
+    }
+
+    /** Null for all spans. */
+    QueryPlan plan() {
+        return plan;
+    }
+}

@@ -1,0 +1,389 @@
+package io.tempo.querier.remote;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import io.opentelemetry.proto.trace.v1.Span;
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.index.search.Stripes;
+import io.tempo.core.jobs.FindTracesMessage;
+import io.tempo.core.jobs.JobMessage;
+import io.tempo.core.jobs.PartitionMessage;
+import io.tempo.core.jobs.ReadOutlineMessage;
+import io.tempo.core.jobs.ReadTraceMessage;
+import io.tempo.core.jobs.SearchMessage;
+import io.tempo.core.jobs.SeriesMessage;
+import io.tempo.core.jobs.StoredBlockMessage;
+import io.tempo.core.jobs.StoredBlocksMessage;
+import io.tempo.core.jobs.TagNamesMessage;
+import io.tempo.core.jobs.TagValuesMessage;
+import io.tempo.core.jobs.Window;
+import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.traceql.TraceQl;
+import io.tempo.core.traceql.metrics.MetricsRequest;
+import io.tempo.core.traceql.metrics.SeriesEncoding;
+import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.facts.FactQueryCodec;
+import io.tempo.querier.facts.JoinCodec;
+import io.tempo.querier.job.FactTask;
+import io.tempo.querier.job.IndexTask;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JoinTask;
+import io.tempo.querier.job.Positions;
+import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SeriesTask;
+import io.tempo.querier.job.SpanFilter;
+import io.tempo.querier.job.StoredBlocks;
+import io.tempo.querier.job.TagNamesTask;
+import io.tempo.querier.job.TagValuesTask;
+import io.tempo.querier.job.Task;
+import io.tempo.querier.remote.v08.LegacyFacts;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+
+/** Jobs as messages. */
+final class JobCodec {
+
+    private JobCodec() {}
+
+    /**
+     * A job as message.
+     *
+     * @throws IllegalArgumentException if the job looks at recent data that is in this process
+     */
+    static JobMessage encode(Job job) {
+        JobMessage.Builder message = JobMessage.newBuilder().setTenant(job.tenant().value());
+        switch (job.task()) {
+            case SearchTask task -> message.setSearch(search(task));
+            case SeriesTask task -> message.setSeries(series(task));
+            case FactTask task -> message.setRowsQuery(task.message()).setQueryAgeNanos(System.nanoTime() - task.queryStartNanos());
+            case JoinTask task -> message.setJoinQuery(JoinCodec.encode(task.query())).setQueryAgeNanos(System.nanoTime() - task.queryStartNanos());
+            case IndexTask<?> task -> message.setIndex(IndexJobCodec.encode(task, job.tenant()));
+            case TagNamesTask task -> message.setNames(names(task));
+            case TagValuesTask task -> message.setValues(values(task));
+            case Task.OfParts<?> _ -> message.setFind(FindTracesMessage.getDefaultInstance());
+            case Task.FindTraces task -> {
+                FindTracesMessage.Builder find = FindTracesMessage.newBuilder();
+                task.ids().forEach(id -> find.addIds(bytes(id)));
+                message.setFind(find);
+            }
+            case Task.ReadTrace task ->
+                    message.setRead(
+                            ReadTraceMessage.newBuilder()
+                                    .setId(bytes(task.id()))
+                                    .setFilter(task.filter().text())
+                                    .setBegin(task.begin().toByteString())
+                                    .setMaxBytes(task.maxBytes()));
+            case Task.ReadOutline task ->
+                    message.setOutline(
+                            ReadOutlineMessage.newBuilder()
+                                    .setId(bytes(task.id()))
+                                    .setFilter(task.filter().text())
+                                    .setBegin(task.begin())
+                                    .setMaxBytes(task.maxBytes()));
+        }
+        encode(job.scope(), message, message);
+        if (SplitCodec.isNeeded(job)) {
+            SplitCodec.encode(job, message);
+        }
+        return message.build();
+    }
+
+    /** Sets the scope of a message; its lists of dedicated columns are added to {@code job}. */
+    static void encode(Scope scope, JobMessage.Builder message, JobMessage.Builder job) {
+        switch (scope) {
+            case Scope.Shares _ -> message.setBlocks(StoredBlocksMessage.getDefaultInstance());
+            case Scope.StoredBlock stored ->
+                    message.setBlock(
+                            StoredBlockMessage.newBuilder()
+                                    .setMeta(BlockMetaCodec.encode(stored.meta(), message.getTenant(), job))
+                                    .setFromRowGroup(stored.fromRowGroup())
+                                    .setToRowGroup(stored.toRowGroup())
+                                    .setFromStripe(stored.stripes().from())
+                                    .setToStripe(stored.stripes().to()));
+            case Scope.Places places when places.recent().isEmpty() -> {
+                StoredBlocksMessage.Builder blocks = StoredBlocksMessage.newBuilder();
+                places.blocks()
+                        .forEach(meta -> blocks.addMetas(BlockMetaCodec.encode(meta, message.getTenant(), job)));
+                message.setBlocks(blocks);
+            }
+            case Scope.Partitions recent -> message.setPartition(partitions(recent));
+            case Scope.Places _, Scope.Live _, Scope.LocalBlock _ ->
+                    throw new IllegalArgumentException(
+                            "a job on in-process recent data cannot be sent to another process");
+        }
+    }
+
+    private static Window window(Task.OfTables<?> task) {
+        return SplitCodec.window(new Bounds(task.startNanos(), task.endNanos()));
+    }
+
+    private static SearchMessage search(SearchTask task) {
+        SearchMessage.Builder search =
+                SearchMessage.newBuilder()
+                        .setWindow(window(task))
+                        .setLimit(task.limits().traces())
+                        .setSpansPerSpanSet(task.limits().spansPerSpanSet())
+                        .setMaxBytes(task.limits().maxBytes())
+                        .setSince(task.since()).setPositionsFrom(task.positionsFrom());
+        task.after().map(Positions::encode).ifPresent(search::setAfter);
+        switch (task.question()) {
+            case SearchTask.Question.TraceQlQuery query -> search.setQuery(query.text());
+            case SearchTask.Question.Tags tags ->
+                    search.putAllTags(tags.tags())
+                            .setMinNanos(tags.minNanos())
+                            .setMaxNanos(tags.maxNanos());
+        }
+        return search.build();
+    }
+
+    private static SeriesMessage series(SeriesTask task) {
+        MetricsRequest request = task.plan().request();
+        return SeriesMessage.newBuilder()
+                .setQuery(task.query())
+                .setStartNanos(request.axis().startNanos())
+                .setEndNanos(request.axis().endNanos())
+                .setStepNanos(request.axis().stepNanos())
+                .setStepsFromStart(request.axis().stepsFromStart())
+                .setInstant(request.instant())
+                .setMaxExemplars(request.maxExemplars())
+                .setMaxBytes(request.maxBytes())
+                .setEncoding(request.encoding().number()).setWholeSides(task.wholeSides())
+                .build();
+    }
+
+    /** The time in transit makes this later than the true start, which only asks for more spans. */
+    private static long queryStartNanos(JobMessage job) {
+        return System.nanoTime() - job.getQueryAgeNanos();
+    }
+
+    private static FactTask rows(JobMessage job) {
+        try {
+            return new FactTask(
+                    FactQueryCodec.decode(
+                            job.hasRows() ? LegacyFacts.readQuery(job.getRows()) : job.getRowsQuery()), queryStartNanos(job));
+        } catch (IOException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
+    }
+
+    private static JoinTask join(JobMessage job) {
+        try {
+            return new JoinTask(JoinCodec.decode(job.getJoinQuery()), queryStartNanos(job));
+        } catch (IOException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
+    }
+
+    private static TagNamesMessage names(TagNamesTask task) {
+        TagNamesMessage.Builder names =
+                TagNamesMessage.newBuilder()
+                        .setWindow(window(task))
+                        .setFilter(task.filter().text())
+                        .setLimitPerScope(task.limitPerScope())
+                        .setWithoutIndex(!task.usesIndex())
+                        .setMaxBytes(task.maxBytes());
+        task.scopes().forEach(scope -> names.addScopes(name(scope)));
+        return names.build();
+    }
+
+    private static TagValuesMessage values(TagValuesTask task) {
+        return TagValuesMessage.newBuilder()
+                .setWindow(window(task))
+                .setField(task.field().text())
+                .setFilter(task.filter().text())
+                .setLimit(task.limit())
+                .setMaxBytes(task.maxBytes())
+                .setUsesIndex(task.usesIndex())
+                .build();
+    }
+
+    static String name(AttributeScope scope) {
+        return scope.name().toLowerCase(Locale.ROOT);
+    }
+
+    /** The scope of a name that {@link #name} gave. */
+    static AttributeScope scope(String name) {
+        return AttributeScope.valueOf(name.toUpperCase(Locale.ROOT));
+    }
+
+    /**
+     * The job that a message is.
+     *
+     * @throws IllegalArgumentException if it is none
+     */
+    static Job decode(JobMessage message) {
+        Job job = new Job(new TenantId(message.getTenant()), task(message), scope(message));
+        return message.hasSplit() ? SplitCodec.decode(message, job) : job;
+    }
+
+    private static Task<?> task(JobMessage message) {
+        return switch (message.getTaskCase()) {
+            case SEARCH -> search(message.getSearch());
+            case SERIES -> series(message.getSeries());
+            case ROWS_QUERY, ROWS -> rows(message);
+            case JOIN_QUERY -> join(message);
+            case INDEX -> IndexJobCodec.decode(message.getIndex(), new TenantId(message.getTenant()));
+            case NAMES -> names(message.getNames());
+            case VALUES -> values(message.getValues());
+            case FIND ->
+                    new Task.FindTraces(
+                            message.getFind().getIdsList().stream().map(Positions::id).toList());
+            case READ ->
+                    new Task.ReadTrace(
+                            Positions.id(message.getRead().getId()),
+                            ofTrace(message.getRead().getFilter()),
+                            span(message.getRead().getBegin()),
+                            message.getRead().getMaxBytes());
+            case OUTLINE -> {
+                ReadOutlineMessage outline = message.getOutline();
+                yield new Task.ReadOutline(
+                        Positions.id(outline.getId()),
+                        ofTrace(outline.getFilter()),
+                        outline.getBegin(),
+                        outline.getMaxBytes());
+            }
+            case TASK_NOT_SET ->
+                    throw new IllegalArgumentException(
+                            "its task is unknown; expected a sender of this or the previous release");
+        };
+    }
+
+    static ByteString bytes(TraceId id) {
+        return ByteString.copyFrom(id.toBytes());
+    }
+
+    static Span span(ByteString bytes) {
+        try {
+            return Span.parseFrom(bytes);
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException("invalid span position: " + e.getMessage(), e);
+        }
+    }
+
+    private static SearchTask search(SearchMessage message) {
+        SearchTask task = new SearchTask(
+                message.getQuery().isEmpty()
+                        ? new SearchTask.Question.Tags(
+                                message.getTagsMap(), message.getMinNanos(), message.getMaxNanos())
+                        : new SearchTask.Question.TraceQlQuery(message.getQuery()),
+                new SearchTask.Limits(
+                        message.getWindow().getStartNanos(),
+                        message.getWindow().getEndNanos(),
+                        message.getLimit(),
+                        message.getSpansPerSpanSet(),
+                        message.getMaxBytes()))
+                .since(message.getSince()).withPositionsFrom(message.getPositionsFrom())
+                .after(
+                        message.hasAfter()
+                                ? Optional.of(Positions.decode(message.getAfter()))
+                                : Optional.empty(),
+                        0);
+        // Only the query-frontends of version 0.7 send ids.
+        List<TraceId> ids = message.getIdsList().stream().map(Positions::id).toList();
+        return ids.isEmpty() ? task : task.among(Set.copyOf(ids)::contains);
+    }
+
+    private static SeriesTask series(SeriesMessage message) {
+        return new SeriesTask(
+                message.getQuery(),
+                new MetricsRequest(
+                        new TimeAxis(
+                                message.getStartNanos(),
+                                message.getEndNanos(),
+                                message.getStepNanos(),
+                                message.getStepsFromStart()),
+                        message.getInstant(),
+                        message.getMaxExemplars(),
+                        message.getMaxBytes(),
+                        SeriesEncoding.upTo(message.getEncoding())), message.getWholeSides());
+    }
+
+    private static TagNamesTask names(TagNamesMessage message) {
+        Set<AttributeScope> scopes = EnumSet.noneOf(AttributeScope.class);
+        message.getScopesList().forEach(name -> scopes.add(scope(name)));
+        return new TagNamesTask(
+                scopes,
+                filter(message.getFilter()),
+                message.getLimitPerScope(),
+                message.getMaxBytes(),
+                message.getWindow().getStartNanos(),
+                message.getWindow().getEndNanos(),
+                !message.getWithoutIndex());
+    }
+
+    private static TagValuesTask values(TagValuesMessage message) {
+        return new TagValuesTask(
+                TraceQl.parseAttribute(message.getField()),
+                filter(message.getFilter()),
+                message.getLimit(),
+                message.getMaxBytes(),
+                message.getWindow().getStartNanos(),
+                message.getWindow().getEndNanos(),
+                message.getUsesIndex());
+    }
+
+    private static SpanFilter ofTrace(String text) {
+        return text.isEmpty() ? SpanFilter.ALL : SpanFilter.ofTrace(text);
+    }
+
+    /** The frontend has counted its conditions already. */
+    private static SpanFilter filter(String text) {
+        return text.isEmpty() ? SpanFilter.ALL : SpanFilter.of(text, Integer.MAX_VALUE);
+    }
+
+    static Scope scope(JobMessage message) {
+        return switch (message.getScopeCase()) {
+            case BLOCK ->
+                    new Scope.StoredBlock(
+                            BlockMetaCodec.decode(message.getBlock().getMeta(), message),
+                            message.getBlock().getFromRowGroup(),
+                            message.getBlock().getToRowGroup(),
+                            stripes(message.getBlock()));
+            case BLOCKS ->
+                    new Scope.Places(
+                            List.of(),
+                            message.getBlocks().getMetasList().stream()
+                                    .map(meta -> BlockMetaCodec.decode(meta, message))
+                                    .toList());
+            case PARTITION -> partitions(message.getPartition());
+            case SCOPE_NOT_SET -> throw new IllegalArgumentException("a job without a scope");
+        };
+    }
+
+    private static Stripes stripes(StoredBlockMessage block) {
+        return block.getToStripe() == 0
+                ? Stripes.ALL
+                : new Stripes(block.getFromStripe(), block.getToStripe());
+    }
+
+    private static PartitionMessage partitions(Scope.Partitions scope) {
+        List<Integer> numbers = scope.numbers();
+        return PartitionMessage.newBuilder()
+                .setPartition(numbers.getFirst())
+                .addAllFurtherPartitions(numbers.subList(1, numbers.size()))
+                .setStored(scope.stored().toBytes())
+                .setStoredSinceNanos(scope.stored().sinceNanos())
+                .setNaming(PartitionMessage.Naming.valueOf(scope.stored().naming().name()))
+                .build();
+    }
+
+    private static Scope.Partitions partitions(PartitionMessage message) {
+        List<Integer> numbers = new ArrayList<>(message.getFurtherPartitionsList());
+        numbers.addFirst(message.getPartition());
+        return new Scope.Partitions(
+                numbers,
+                StoredBlocks.of(message.getStored())
+                        .withNaming(StoredBlocks.Naming.valueOf(message.getNaming().name()))
+                        .since(message.getStoredSinceNanos(), block -> false));
+    }
+}

@@ -1,0 +1,108 @@
+package io.tempo.querier.remote;
+
+import io.tempo.core.jobs.JobFailed;
+import io.tempo.core.jobs.JobFailureKind;
+import io.tempo.core.jobs.RecentJobOutcome;
+import io.tempo.core.peers.Member;
+import io.tempo.core.peers.MembershipSnapshot;
+import io.tempo.core.peers.remote.PeerClient;
+import io.tempo.core.recent.RecentPartitions;
+import io.tempo.querier.PartitionReader;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobControl;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobRunner;
+import io.tempo.querier.job.JobWork;
+import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.StoredBlocks;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Runs jobs on the recent data of a member: directly if it is this instance, otherwise by a call to
+ * its {@link LiveStoreServer}. A member that does not answer is named in the result, which makes
+ * the answer partial. Thread-safe.
+ */
+public final class PeerJobs implements JobRunner {
+    private final Supplier<MembershipSnapshot> roster;
+    private final PeerClient client;
+    private final PartitionReader own;
+
+    public PeerJobs(Supplier<MembershipSnapshot> roster, PeerClient client, PartitionReader own) {
+        this.roster = roster;
+        this.client = client;
+        this.own = own;
+    }
+
+    @Override
+    public JobResult run(Job job, JobControl control) {
+        Member member = ((Scope.Partitions) job.scope()).peer().orElseThrow();
+        Optional<MembershipSnapshot.State> state = roster.get().state(member);
+        try {
+            if (state.isEmpty()) {
+                return left(member, job, control);
+            }
+            return state.get() == MembershipSnapshot.State.SELF
+                    ? own.run(job, control).result()
+                    : ask(member, job, control);
+        } catch (RecentPartitions.NotOwnedException e) {
+            return failed(member, job, control, "it was taken over");
+        } catch (IOException e) {
+            return failed(member, job, control, e.getMessage());
+        }
+    }
+
+    private JobResult failed(Member member, Job job, JobControl control, String reason) {
+        return roster.get().state(member).isEmpty()
+                ? left(member, job, control)
+                : JobResult.empty(
+                        job, control, ((Scope.Partitions) job.scope()).name() + ": " + reason);
+    }
+
+    /**
+     * The member has left since the query began, and its spans are in blocks that the query's list
+     * may lack. Reporting its id as a deleted block restarts the query with a new list.
+     */
+    private static JobResult left(Member member, Job job, JobControl control) {
+        JobResult nothing = JobResult.empty(job, control, member + " has left");
+        return new JobResult(
+                nothing.answer(),
+                new JobWork(
+                        0,
+                        0,
+                        0,
+                        0,
+                        0,
+                        nothing.work().unreadable(),
+                        List.of(member.id()),
+                        Map.of()));
+    }
+
+    private JobResult ask(Member member, Job job, JobControl control) throws IOException {
+        Optional<String> unreachable = client.unreachable(member);
+        if (unreachable.isPresent()) {
+            throw new IOException(unreachable.get());
+        }
+        RecentJobOutcome outcome = new PeerJobCall(client, member, job, control).run();
+        if (outcome.hasDone()) {
+            // Rare: the member has late spans, which the query also reads from object storage.
+            Optional<StoredBlocks> more =
+                    ((Scope.Partitions) job.scope())
+                            .stored()
+                            .withOlder(StoredBlocks.of(outcome.getOlderBlocks()).named());
+            return more.isEmpty()
+                    ? AnswerCodec.decode(outcome.getDone(), job)
+                    : ask(member, job.on(new Scope.Partitions(member, more.get())), control);
+        }
+        JobFailed failure = outcome.getFailed();
+        AnswerCodec.throwIfFinal(failure);
+        throw new IOException(
+                failure.getKind() == JobFailureKind.NOT_OWNED
+                        ? "it has restarted or was taken over"
+                        : failure.getMessage());
+    }
+}

@@ -1,0 +1,153 @@
+package io.tempo.querier.remote;
+
+import com.google.protobuf.ByteString;
+
+import io.tempo.core.columns.Bounds;
+import io.tempo.core.jobs.IdsAnswer;
+import io.tempo.core.jobs.JobMessage;
+import io.tempo.core.jobs.SplitMessage;
+import io.tempo.core.jobs.Window;
+import io.tempo.core.model.HashRange;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceIds;
+import io.tempo.querier.job.Answer;
+import io.tempo.querier.job.FactTask;
+import io.tempo.querier.job.IndexTask;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JoinTask;
+import io.tempo.querier.job.Scope;
+import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.job.Task;
+import io.tempo.querier.job.TraceSubset;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** The parts of jobs and answers that are about split traces, as messages. */
+final class SplitCodec {
+    private SplitCodec() {}
+
+    /** Whether a version that knows nothing of split traces would misunderstand a job. */
+    static boolean isNeeded(Job job) {
+        return job.task() instanceof Task.OfParts
+                || job.scope() instanceof Scope.Shares
+                || !job.subset().equals(TraceSubset.ALL);
+    }
+
+    static void encode(Job job, JobMessage.Builder message) {
+        TraceSubset subset = job.subset();
+        SplitMessage.Builder split =
+                SplitMessage.newBuilder()
+                        .setWithout(bytes(subset.without()))
+                        .setJoinsRecent(subset.joinsRecent())
+                        .setSampleTo(1);
+        switch (job.task()) {
+            case Task.FindSplit find ->
+                    split.setHashRange(find.range().toText())
+                            .getFindSplitBuilder()
+                            .setTargets(find.targets())
+                            .setMaxParts(find.maxParts());
+            case Task.ListRecent list ->
+                    split.setListRecent(list.idsIn().isPresent())
+                            .setHashRange(list.idsIn().map(HashRange::toText).orElse(""))
+                            .setWithRanges(list.withRanges());
+            case Task.ReadRecent read -> split.setReadRecent(bytes(read.ids()));
+            case Task.OfTables<?> _,
+                    Task.OfTraces<?> _,
+                    FactTask _,
+                    JoinTask _,
+                    IndexTask<?> _ -> {}
+        }
+        if (job.scope() instanceof Scope.Shares all) {
+            for (SourceSlice share : all.shares()) {
+                JobMessage.Builder source =
+                        JobMessage.newBuilder().setTenant(share.tenant().value());
+                JobCodec.encode(share.source(), source, message);
+                split.addSharesBuilder()
+                        .setPlace(source)
+                        .setTimes(window(share.times()))
+                        .setTraces(bytes(share.traces()));
+            }
+        }
+        message.setSplit(split);
+    }
+
+    /** Completes the job that the rest of a message is. */
+    static Job decode(JobMessage message, Job plain) {
+        SplitMessage split = message.getSplit();
+        HashRange range = HashRange.ofText(split.getHashRange());
+        Task<?> task =
+                switch (split.getTaskCase()) {
+                    case FIND_SPLIT ->
+                            new Task.FindSplit(
+                                    split.getFindSplit().getTargets(),
+                                    split.getFindSplit().getMaxParts(),
+                                    range);
+                    case LIST_RECENT ->
+                            new Task.ListRecent(
+                                    Optional.of(range).filter(_ -> split.getListRecent()),
+                                    split.getWithRanges());
+                    case READ_RECENT -> new Task.ReadRecent(ids(split.getReadRecent()));
+                    case TASK_NOT_SET -> plain.task();
+                };
+        List<SourceSlice> shares =
+                split.getSharesList().stream().map(share -> decode(share, message)).toList();
+        return new Job(
+                plain.tenant(),
+                task,
+                shares.isEmpty() ? plain.scope() : new Scope.Shares(shares),
+                new TraceSubset(ids(split.getWithout()), split.getJoinsRecent()));
+    }
+
+    private static SourceSlice decode(SplitMessage.Share share, JobMessage job) {
+        JobMessage source =
+                share.getPlace().toBuilder()
+                        .addAllDedicatedColumns(job.getDedicatedColumnsList())
+                        .build();
+        return new SourceSlice(
+                new TenantId(source.getTenant()),
+                JobCodec.scope(source),
+                AnswerCodec.bounds(share.getTimes()),
+                ids(share.getTraces()));
+    }
+
+    static IdsAnswer encode(Answer.Ids answer) {
+        IdsAnswer.Builder message = IdsAnswer.newBuilder();
+        answer.bySource().forEach(ids -> message.addByPlace(bytes(ids)));
+        answer.times().map(SplitCodec::window).ifPresent(message::setTimes);
+        answer.ranges().forEach(range -> message.addHashRanges(range.toText()));
+        return message.build();
+    }
+
+    static Answer.Ids decode(IdsAnswer message) {
+        return new Answer.Ids(
+                message.getByPlaceList().stream().map(SplitCodec::ids).toList(),
+                message.hasTimes()
+                        ? Optional.of(AnswerCodec.bounds(message.getTimes()))
+                        : Optional.empty(),
+                message.getHashRangesList().stream().map(HashRange::ofText).toList());
+    }
+
+    /** The result of a version that has ignored all of this, marked as incomplete. */
+    static JobResult ofOlderVersion(JobResult result, Job job) {
+        List<String> problems = new ArrayList<>(result.work().unreadable());
+        problems.add("a component of an older version has judged split traces part by part");
+        return new JobResult(
+                job.task() instanceof Task.OfParts<?> task ? task.nothing() : result.answer(),
+                result.work().withUnreadable(problems));
+    }
+
+    static Window window(Bounds times) {
+        return Window.newBuilder().setStartNanos(times.min()).setEndNanos(times.max()).build();
+    }
+
+    static ByteString bytes(TraceIds ids) {
+        return ByteString.copyFrom(ids.toBytes());
+    }
+
+    static TraceIds ids(ByteString bytes) {
+        return TraceIds.fromBytes(bytes.asReadOnlyByteBuffer());
+    }
+}

@@ -1,0 +1,109 @@
+package io.tempo.querier.remote;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.IndexEntry;
+import io.tempo.core.jobs.RecentJobOutcome;
+import io.tempo.core.peers.Member;
+import io.tempo.core.peers.MembershipSnapshot;
+import io.tempo.core.peers.remote.PeerClient;
+import io.tempo.querier.job.Affinity;
+import io.tempo.querier.job.IndexTask;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.JobControl;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobRunner;
+import io.tempo.querier.job.Scope;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/**
+ * Gives each scan of a stored block, and each job on day files, to the member that owns its key, so
+ * that a query uses the processors of all members, and each caches only its share. If that fails in
+ * any way, the scan runs here, so no answer depends on another member. Thread-safe.
+ */
+public final class SpreadScans implements JobRunner {
+    private static final Logger LOG = LoggerFactory.getLogger(SpreadScans.class);
+
+    private final Supplier<MembershipSnapshot> roster;
+    private final PeerClient client;
+    private final JobRunner local;
+    private final Counter forwarded;
+
+    /**
+     * A runner of all jobs of an instance.
+     *
+     * @param local runs the jobs that stay here
+     */
+    public SpreadScans(
+            Supplier<MembershipSnapshot> roster,
+            PeerClient client,
+            JobRunner local,
+            MeterRegistry metrics) {
+        this.roster = roster;
+        this.client = client;
+        this.local = local;
+        this.forwarded =
+                Counter.builder("tempo_peers_forwarded_scans_total")
+                        .description("Scans of stored blocks that another instance has done")
+                        .register(metrics);
+    }
+
+    @Override
+    public JobResult run(Job job, JobControl control) {
+        return dayFile(job)
+                .or(() -> firstBlock(job).map(BlockMeta::blockId))
+                .flatMap(id -> roster.get().otherOwner(id, this::takesScans))
+                .flatMap(owner -> ask(owner, job, control))
+                .orElseGet(() -> local.run(job, control));
+    }
+
+    /** An index job without a day file is too short to be worth a call. */
+    private static Optional<UUID> dayFile(Job job) {
+        return job.task() instanceof IndexTask<?> task
+                        && task.files().stream().anyMatch(IndexEntry::isDayFile)
+                ? Optional.of(new UUID(0, Affinity.of(job).orElseThrow()))
+                : Optional.empty();
+    }
+
+    private static Optional<BlockMeta> firstBlock(Job job) {
+        if (!job.isScan() || job.scope().isOfView()) {
+            return Optional.empty();
+        }
+        return switch (job.scope()) {
+            case Scope.StoredBlock stored -> Optional.of(stored.meta());
+            case Scope.Places places -> places.blocks().stream().findFirst();
+            case Scope.Live _, Scope.LocalBlock _, Scope.Partitions _, Scope.Shares _ ->
+                    Optional.empty();
+        };
+    }
+
+    private boolean takesScans(Member member) {
+        return !member.isOld() && client.canReadStore(member);
+    }
+
+    private Optional<JobResult> ask(Member owner, Job job, JobControl control) {
+        try {
+            RecentJobOutcome outcome = new PeerJobCall(client, owner, job, control).run();
+            if (!outcome.hasDone()) {
+                throw new IOException(outcome.getFailed().getMessage());
+            }
+            JobResult result = AnswerCodec.decode(outcome.getDone(), job);
+            if (!result.work().unreadable().isEmpty()) {
+                throw new IOException(result.work().unreadable().getFirst());
+            }
+            forwarded.increment();
+            return Optional.of(result);
+        } catch (IOException e) {
+            LOG.debug("{} did not scan a block, scanning it here: {}", owner, e.getMessage());
+            return Optional.empty();
+        }
+    }
+}

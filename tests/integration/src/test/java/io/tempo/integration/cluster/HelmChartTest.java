@@ -1,0 +1,361 @@
+package io.tempo.integration.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
+import io.tempo.core.json.Json;
+import io.tempo.core.testing.Checkout;
+import io.tempo.core.testing.ChildJvm;
+import io.tempo.core.testing.Eventually;
+import io.tempo.core.testing.FixedPorts;
+import io.tempo.core.testing.FullSuite;
+import io.tempo.core.testing.PrometheusServer;
+import io.tempo.core.testing.S3TestServer;
+import io.tempo.core.testing.SharedBroker;
+import io.tempo.integration.MainProcess;
+import io.tempo.integration.TempoClient;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Renders {@code docker/helm}, and runs a process for each pod with the rendered arguments and
+ * configuration. Ports of the loopback address stand for the pods' addresses, folders for volumes.
+ */
+@ResourceLock(SharedBroker.LOCK)
+@FullSuite
+class HelmChartTest {
+
+    @TempDir private Path folder;
+
+    /** By kind and name: {@code Service/t}. */
+    private final Map<String, JsonNode> objects = new LinkedHashMap<>();
+
+    private final List<Pod> pods = new ArrayList<>();
+    private final Map<Pod, ChildJvm> processes = new LinkedHashMap<>();
+
+    private Path chart = Checkout.find("docker/helm/Chart.yaml").orElseThrow().getParent();
+
+    private record Pod(String name, JsonNode template, int http, int grpc, int otlp) {}
+
+    @BeforeAll
+    static void needsHelm() {
+        Assumptions.assumeTrue(PrometheusServer.isInstalled("helm"), "needs .ci/install-helm");
+    }
+
+    @AfterEach
+    void stop() {
+        processes.values().forEach(ChildJvm::kill);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"single, 1", "peers, 2", "components, 9"})
+    void aSpanGetsFromOneServiceToTheOther(String mode, int podCount) throws Exception {
+        render(mode.equals("single") ? "" : valuesWithServers(mode));
+        assertThat(pods).hasSize(podCount);
+        for (Pod pod : pods) {
+            processes.put(pod, start(pod));
+        }
+        processes.forEach(HelmChartTest::awaitProbes);
+        try (TempoClient client =
+                new TempoClient(behind("t").getFirst().http, behind("t-otlp").getLast().otlp)) {
+            byte[] span =
+                    """
+                    {"resourceSpans": [{"scopeSpans": [{"spans": [{"traceId": "%1$032x", "spanId": "%1$016x",
+                      "startTimeUnixNano": "%1$d000000000", "endTimeUnixNano": "%1$d000000001"}]}]}]}
+                    """
+                            .formatted(Instant.now().getEpochSecond() - 120)
+                            .getBytes(StandardCharsets.UTF_8);
+            Eventually.until(
+                    "it is accepted",
+                    () -> client.post("/v1/traces", "application/json", span).statusCode() == 200);
+            Eventually.passes("it is found", () -> assertThat(client.count("{}")).isPositive());
+            assertThat(client.get("/ui/").statusCode()).isEqualTo(200);
+        }
+    }
+
+    @Test
+    void optionalObjectsAreRendered() throws Exception {
+        render(
+                "{ingress: {host: a.example}, secretFiles: [tokens], monitoring: {podMonitor: true,"
+                        + " alerts: true, dashboard: true}}");
+        assertThat(objects).containsKeys("PodMonitor/t", "PodDisruptionBudget/t-all");
+        assertThat(behind(objects.get("Ingress/t").findValue("service").get("name").asText()))
+                .isEqualTo(pods);
+        assertThat(objects.get("PrometheusRule/t").findValuesAsText("alert"))
+                .contains("TempoRecordsLost");
+        assertThat(objects.get("ConfigMap/t-dashboard").at("/data/tempo.json").asText())
+                .contains("tempo-overview");
+        assertThat(pods.getFirst().template.findValuesAsText("secretName"))
+                .containsExactly("tokens");
+    }
+
+    @Test
+    void keptConfigurationsDoNotLeaveArgoCdOutOfSync() throws Exception {
+        render("");
+        String name = pods.getFirst().template.findValue("configMap").get("name").asText();
+        assertThat(objects.get("ConfigMap/" + name).at("/metadata/annotations").toString())
+                .contains("Prune=false", "compare-options\":\"IgnoreExtraneous");
+    }
+
+    private void renderComponents(String components) throws Exception {
+        render(
+                "{mode: components, config: {storage: {trace: {backend: s3}}, ingest: {kafka: {address: 'kafka:9092'}}}, components: {%s}}"
+                        .formatted(components));
+    }
+
+    @Test
+    void aZoneRestartsTogetherOnlyWhileAnotherAnswers() throws Exception {
+        String together = "/spec/updateStrategy/rollingUpdate/maxUnavailable";
+        renderComponents("");
+        assertThat(objects.get("StatefulSet/t-live-store-zone-a").at(together).asText()).isEmpty();
+        assertThat(config(pods.getFirst()))
+                .contains(
+                        "remove_owner_on_shutdown: false",
+                        "session_timeout: 5m",
+                        "instance_addr: ${POD_NAME}.t-live-store");
+
+        renderComponents("live-store-zone-b: {hold: true}");
+        assertThat(objects.get("StatefulSet/t-live-store-zone-a").at(together).asText())
+                .isEqualTo("100%");
+        assertThat(objects.get("StatefulSet/t-live-store-zone-a").at("/spec/serviceName").asText())
+                .isEqualTo("t-live-store");
+
+        renderComponents("live-store-zone-b: {hold: true, replicas: 0}");
+        assertThat(objects.get("StatefulSet/t-live-store-zone-a").at(together).asText()).isEmpty();
+        assertThat(config(pods.getFirst())).doesNotContain("session_timeout");
+    }
+
+    @Test
+    void anAutoscalerOwnsTheReplicas() throws Exception {
+        renderComponents("querier: {autoscaled: true}");
+
+        assertThat(objects.get("Deployment/t-querier").get("spec").has("replicas")).isFalse();
+        assertThat(objects.get("Deployment/t-distributor").at("/spec/replicas").asInt())
+                .isEqualTo(2);
+    }
+
+    @Test
+    void aModeSaysWhatItLacks() {
+        assertThatThrownBy(() -> render("mode: peers")).hasMessageContaining("needs a bucket");
+        assertThatThrownBy(() -> render("mode: all"))
+                .hasMessageContaining("expected single, peers");
+        assertThatThrownBy(
+                        () ->
+                                render(
+                                        "{mode: components, config: {storage: {trace: {backend:"
+                                                + " s3}}}}"))
+                .hasMessageContaining("needs config.ingest.kafka.address");
+    }
+
+    @Test
+    void theBlocksAreLimitedByTheVolume() throws Exception {
+        render("");
+        assertThat(config(pods.getFirst())).contains("max_bytes: 14336MiB");
+        render("config: {backend_worker: {compaction: {max_bytes: 0}}}");
+        assertThat(config(pods.getFirst())).contains("max_bytes: 0");
+        installed(
+                Map.of("claim", Map.of("status", Map.of("capacity", Map.of("storage", "100Gi")))));
+        render("");
+        assertThat(config(pods.getFirst())).contains("max_bytes: 71680MiB");
+    }
+
+    @Test
+    void anUpgradeThatWouldDoHarmIsRefusedWithItsSteps() throws Exception {
+        render("");
+        installed(
+                Map.of(
+                        "config",
+                        objects.get("ConfigMap/t"),
+                        "workload",
+                        objects.get("StatefulSet/t-all")));
+        String peers = "mode: peers\nconfig: {storage: {trace: {backend: s3}}}\n";
+
+        assertThatThrownBy(() -> render(peers))
+                .hasMessageContainingAll(
+                        "--replicas=0", "copy the blocks", "confirmChange=peers/s3");
+        assertThatThrownBy(() -> render("persistence: {size: 40Gi}"))
+                .hasMessageContaining("--cascade=orphan");
+        assertThatThrownBy(() -> render("persistance: {size: 40Gi}"))
+                .hasMessageContaining("persistance");
+        render(peers + "confirmChange: peers/s3");
+        assertThat(pods).hasSize(3);
+    }
+
+    @Test
+    void theJobBeforeAnUpgradeFindsAMisspeltKey() throws Exception {
+        for (String key : List.of("log_level", "log_levl")) {
+            render("config: {server: {%s: warn}}".formatted(key));
+            Pod job = new Pod(key, objects.get("Job/t-verify").at("/spec/template"), 0, 0, 0);
+            try (ChildJvm process = start(job)) {
+                assertThat(process.awaitEnd())
+                        .as(process.output())
+                        .isEqualTo(key.equals("log_level") ? 0 : 1);
+            }
+        }
+    }
+
+    @Test
+    void podsAndPortsFollowTheValues() throws Exception {
+        render(
+                """
+                podSecurityContext: {fsGroup: null}
+                defaults: {memory: 3Gi, podLabels: {team: shop}}
+                config: {distributor: {receivers: {zipkin: {endpoint: "0.0.0.0:9411"}}}}
+                """);
+
+        JsonNode pod = pods.getFirst().template;
+        assertThat(pod.findValues("fsGroup")).isEmpty();
+        assertThat(pod.findValuesAsText("memory")).containsOnly("3Gi");
+        assertThat(pod.at("/metadata/labels/team").asText()).isEqualTo("shop");
+        for (String object : List.of("Service/t-otlp", "NetworkPolicy/t")) {
+            assertThat(objects.get(object).findValuesAsText("port"))
+                    .contains("4317", "4318", "9411");
+        }
+    }
+
+    /** Continues with a copy of the chart that finds these objects in place of a cluster's. */
+    private void installed(Map<String, ?> found) throws IOException {
+        Path copy = folder.resolve("chart");
+        try (Stream<Path> files = Files.walk(chart)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, copy.resolve(chart.relativize(file)));
+            }
+        }
+        Files.writeString(
+                copy.resolve("templates/_installed.tpl"),
+                "{{ define `tempo.installed` }} %s {{ end }}"
+                        .formatted(Json.MAPPER.writeValueAsString(found)));
+        chart = copy;
+    }
+
+    private String config(Pod pod) {
+        return objects.get("ConfigMap/" + pod.template.findValue("configMap").get("name").asText())
+                .at("/data/tempo.yaml")
+                .asText();
+    }
+
+    private static String valuesWithServers(String mode) throws IOException {
+        S3TestServer s3 = S3TestServer.shared();
+        return """
+        mode: %s
+        peers: {replicas: 2}
+        components: {distributor: {replicas: 1}, query-frontend: {replicas: 1}, querier: {replicas: 1}}
+        config:
+          ingest: {kafka: {address: '%s', topic: helm, consumer_group: helm}}
+          overrides: {defaults: {ingestion: {rate_limit_bytes: 100000000}}}
+          storage:
+            trace:
+              backend: s3
+              s3: {bucket: %s, endpoint: '127.0.0.1:%d', insecure: true, access_key: '${KEY}', secret_key: '${SECRET}'}
+        """
+                .formatted(mode, SharedBroker.get().address(), s3.newBucket(), s3.port());
+    }
+
+    private void render(String values) throws IOException, InterruptedException {
+        objects.clear();
+        pods.clear();
+        Path file = Files.writeString(folder.resolve("values.yaml"), values);
+        Path errors = folder.resolve("errors");
+        Process helm =
+                new ProcessBuilder("helm", "template", "t", chart.toString(), "--values=" + file)
+                        .redirectError(errors.toFile())
+                        .start();
+        var yaml = new org.snakeyaml.engine.v2.api.Load(LoadSettings.builder().build());
+        for (Object document : yaml.loadAllFromInputStream(helm.getInputStream())) {
+            JsonNode object = Json.MAPPER.valueToTree(document);
+            String name = object.at("/metadata/name").asText();
+            objects.put(object.path("kind").asText() + "/" + name, object);
+            for (int i = 0; i < object.at("/spec/replicas").asInt(); i++) {
+                pods.add(
+                        new Pod(
+                                name + "-" + i,
+                                object.at("/spec/template"),
+                                FixedPorts.next(),
+                                FixedPorts.next(),
+                                FixedPorts.next()));
+            }
+        }
+        if (helm.waitFor() != 0) {
+            throw new IOException(Files.readString(errors));
+        }
+    }
+
+    private List<Pod> behind(String service) {
+        JsonNode selector = objects.get("Service/" + service).at("/spec/selector");
+        return pods.stream()
+                .filter(
+                        pod ->
+                                pod.template
+                                        .at("/metadata/labels")
+                                        .properties()
+                                        .containsAll(selector.properties()))
+                .toList();
+    }
+
+    private ChildJvm start(Pod pod) throws IOException {
+        Path own = Files.createDirectory(folder.resolve(pod.name));
+        String config =
+                Pattern.compile("([\\w-]+):9095")
+                        .matcher(config(pod))
+                        .replaceAll(
+                                service -> "127.0.0.1:" + behind(service.group(1)).getFirst().grpc)
+                        .replace("port: 3200\n", "port: " + pod.http + "\n")
+                        .replace("port: 9095\n", "port: " + pod.grpc + "\n")
+                        .replace("${POD_NAME}.t-live-store", "127.0.0.1")
+                        .replace("0.0.0.0:4317", "127.0.0.1:0")
+                        .replace("0.0.0.0:4318", "127.0.0.1:" + pod.otlp)
+                        .replace("/var/tempo", own.toString());
+        Files.writeString(own.resolve("tempo.yaml"), config);
+        List<String> arguments = new ArrayList<>();
+        pod.template
+                .findValue("args")
+                .forEach(arg -> arguments.add(arg.asText().replace("/etc/tempo", own.toString())));
+        arguments.add("-server.http-listen-address=127.0.0.1");
+        arguments.add("-server.grpc-listen-address=127.0.0.1");
+        arguments.add("-live-store.wal.path=" + own.resolve("live"));
+        arguments.add("-live-store.shutdown_marker_dir=" + own.resolve("markers"));
+        return MainProcess.command(arguments.toArray(String[]::new))
+                .environment(
+                        Map.of(
+                                "POD_NAME",
+                                pod.name,
+                                "KEY",
+                                S3TestServer.ACCESS_KEY,
+                                "SECRET",
+                                S3TestServer.SECRET_KEY))
+                .start(own.resolve("log"));
+    }
+
+    private static void awaitProbes(Pod pod, ChildJvm process) {
+        try (TempoClient client = new TempoClient(pod.http, 0)) {
+            for (JsonNode probe : pod.template.findValues("httpGet")) {
+                String path = probe.get("path").asText();
+                process.passes(
+                        pod.name + " answers " + path,
+                        () -> assertThat(client.get(path).statusCode()).isEqualTo(200));
+            }
+        }
+    }
+}

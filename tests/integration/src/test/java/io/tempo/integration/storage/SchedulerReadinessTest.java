@@ -1,0 +1,27 @@
+package io.tempo.integration.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.core.testing.Eventually;
+import io.tempo.integration.TestTempo;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+class SchedulerReadinessTest {
+
+    @Test
+    void aSchedulerThatCannotTakeItsLeaseIsNotReady(@TempDir Path folder) throws Exception {
+        Path blocks = Files.createDirectories(folder.resolve("blocks"));
+        Files.writeString(blocks.resolve("backend-scheduler.json"), "not JSON");
+        try (TestTempo tempo = TestTempo.start(folder, "target: backend-scheduler")) {
+            Eventually.passes(
+                    "the reason is on /ready",
+                    () -> assertThat(tempo.get("/ready").body()).contains("cannot use its lease"));
+            assertThat(tempo.get("/ready").statusCode()).isEqualTo(503);
+        }
+    }
+}
