@@ -66,7 +66,7 @@ final class FrontendApi {
         WebUi.register(
                 shell.http(),
                 config.httpApiPrefix(),
-                new Settings(config, shell.tenants()::queryLimits));
+                new Settings(config, shell.loaded().zeroConfig(), shell.tenants()::queryLimits));
         AlertsPart.add(shell, frontend, blocks);
         shell.grpc(server -> api.registerStreams(server, config.httpApiPrefix()));
         shell.grpc(server -> queries.watchStreams(server, config.httpApiPrefix()));

@@ -13,6 +13,7 @@ import picocli.CommandLine.Spec;
         subcommands = {
             SearchCommand.class,
             TraceCommand.class,
+            DiffCommand.class,
             IncidentsCommand.class,
             ErrorsCommand.class,
             ChangesCommand.class,

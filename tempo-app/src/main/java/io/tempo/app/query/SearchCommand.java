@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.client.ApiRequest;
 import io.tempo.app.client.TempoApi;
+import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.app.terminal.TimeOptions;
 import io.tempo.core.cause.DetailsHint;
@@ -14,6 +15,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 import java.io.PrintWriter;
+import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -25,6 +27,8 @@ import java.util.regex.Pattern;
         description = "Finds the traces that match a TraceQL query, the newest first.")
 final class SearchCommand extends ApiCommand {
 
+    private static final Duration FOLLOW_PAUSE = Duration.ofSeconds(1);
+    private static final int MAX_NEW_TRACES = 1000;
     private static final Pattern SELECT = Pattern.compile("\\|\\s*select\\s*\\(");
 
     @Parameters(
@@ -54,10 +58,16 @@ final class SearchCommand extends ApiCommand {
             description = "continue a search, with the page token that it printed")
     private String page = "first";
 
+    @Option(
+            names = {"-f", "--follow"},
+            description = "print matching traces as they arrive, until interrupted")
+    private boolean follow;
+
     private TypedQuery.Meant meant;
 
     @Override
-    ApiRequest request() {
+    void run(TempoApi api, boolean json, Terminal terminal, PrintWriter out)
+            throws CommandFailedException {
         if (TypedQuery.isMetrics(query)) {
             throw wrong("this is a metrics query: run it with 'tempo query metrics'");
         }
@@ -67,7 +77,59 @@ final class SearchCommand extends ApiCommand {
         if (spansPerSpanSet != null && spansPerSpanSet < 1) {
             throw wrong("--spss takes a positive number: got " + spansPerSpanSet);
         }
+        for (String option : List.of("--start", "--end", "--page", "--spss", "--limit")) {
+            if (follow && has(option)) {
+                throw wrong("--follow prints a line for each new trace, and takes no " + option);
+            }
+        }
         meant = meant(query, times.range());
+        if (follow) {
+            follow(api, json, terminal, out);
+        } else {
+            super.run(api, json, terminal, out);
+        }
+    }
+
+    /** Begins with the newest traces. Ends if the output is closed, as by {@code head}. */
+    private void follow(TempoApi api, boolean json, Terminal terminal, PrintWriter out)
+            throws CommandFailedException {
+        NewTraces traces = new NewTraces();
+        String cursor = "0";
+        for (int most = limit; !out.checkError(); most = MAX_NEW_TRACES) {
+            TempoApi.Answer response =
+                    api.get(
+                            new ApiRequest("api", "search")
+                                    .with("q", DetailsHint.addedTo(meant.query()))
+                                    .with("limit", most)
+                                    .with("cursor", cursor));
+            JsonNode answer = response.json();
+            if (!answer.has("cursor")) {
+                throw new CommandFailedException("this server cannot follow new traces");
+            }
+            cursor = answer.get("cursor").asText();
+            for (JsonNode trace : traces.next(answer)) {
+                if (json) {
+                    printJson(trace.toString(), terminal, out);
+                } else {
+                    SearchText.printOne(trace, terminal, out);
+                }
+            }
+            out.flush();
+            response.partial().ifPresent(this::warn);
+            if (answer.path("traces").size() >= MAX_NEW_TRACES) {
+                warn("more traces arrive than are shown: narrow the query");
+            }
+            try {
+                Thread.sleep(FOLLOW_PAUSE);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return;
+            }
+        }
+    }
+
+    @Override
+    ApiRequest request() {
         return new ApiRequest("api", "search")
                 .with("q", DetailsHint.addedTo(meant.query()))
                 .with(meant.range())

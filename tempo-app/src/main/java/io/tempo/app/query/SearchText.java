@@ -2,6 +2,7 @@ package io.tempo.app.query;
 
 import com.fasterxml.jackson.databind.JsonNode;
 
+import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.Quantity;
 import io.tempo.app.terminal.Table;
 import io.tempo.app.terminal.Terminal;
@@ -52,6 +53,20 @@ final class SearchText {
         out.println(Quantity.count(traces.size(), "trace") + ", " + work(answer.path("metrics")));
     }
 
+    /** One trace as a line, and its cause as another, for a list that has no end. */
+    static void printOne(JsonNode trace, Terminal terminal, PrintWriter out) {
+        out.println(
+                Cells.clean(
+                        "%s  %32s  %8s  %s: %s"
+                                .formatted(
+                                        Times.clock(trace.path("startTimeUnixNano").asLong(), terminal.zone()),
+                                        trace.path("traceID").asText(),
+                                        duration(trace.path("durationMs").asLong()),
+                                        serviceName(trace),
+                                        requestName(trace))));
+        CauseText.ofMatch(trace).ifPresent(line -> out.println("  " + line));
+    }
+
     private static String serviceName(JsonNode trace) {
         String sent = trace.at("/request/serviceName").asText(trace.path("rootServiceName").asText());
         return trace.at("/request/rootService").asText(sent);
@@ -60,7 +75,9 @@ final class SearchText {
     /** The top span stands for a missing root. */
     private static String requestName(JsonNode trace) {
         String name = trace.path("rootTraceName").asText(trace.at("/request/name").asText());
-        return (trace.at("/request/rootOperation").asText(name) + " " + trace.at("/request/path").asText()).strip();
+        String operation = trace.at("/request/rootOperation").asText(name);
+        String path = " " + trace.at("/request/path").asText();
+        return operation.endsWith(path) ? operation : (operation + path).strip();
     }
 
     /** The answer counts whole milliseconds. */

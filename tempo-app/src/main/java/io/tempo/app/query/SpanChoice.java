@@ -13,11 +13,12 @@ final class SpanChoice {
     private final TraceTree tree;
     private final BitSet chosen;
 
-    SpanChoice(TraceTree tree, int maxSpans) {
+    /** Chooses among the spans that are not {@code folded}, or are above one that is chosen. */
+    SpanChoice(TraceTree tree, int maxSpans, BitSet folded) {
         this.tree = tree;
         int size = tree.spans().size();
         this.chosen = new BitSet(size);
-        if (size <= maxSpans) {
+        if (size <= maxSpans && folded.isEmpty()) {
             chosen.set(0, size);
             return;
         }
@@ -33,7 +34,9 @@ final class SpanChoice {
             }
         }
         for (int span : longestFirst) {
-            count += choose(span, maxSpans - count);
+            if (!folded.get(span)) {
+                count += choose(span, maxSpans - count);
+            }
         }
     }
 

@@ -3,11 +3,13 @@ package io.tempo.app.query;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.client.ApiRequest;
+import io.tempo.app.client.TempoApi;
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.OtlpException;
+import io.tempo.querier.api.diff.TraceOperations;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -24,7 +26,7 @@ import java.util.List;
         description = "Shows a trace as a tree of spans with their times.")
 final class TraceCommand extends ApiCommand {
 
-    @Parameters(paramLabel = "ID", description = "the trace's id: 1 to 32 hex digits")
+    @Parameters(paramLabel = "ID", description = "the trace's id: 1 to 32 hex digits; or last for the newest request")
     private String id;
 
     @Option(
@@ -32,7 +34,7 @@ final class TraceCommand extends ApiCommand {
             defaultValue = "200",
             description =
                     "maximum number of spans shown, failed and long ones first (default:"
-                            + " ${DEFAULT-VALUE})")
+                            + " ${DEFAULT-VALUE}, and one of each repeated call)")
     private int maxSpans;
 
     @Option(
@@ -41,15 +43,22 @@ final class TraceCommand extends ApiCommand {
     private String query;
 
     @Override
-    ApiRequest request() {
+    void run(TempoApi api, boolean json, Terminal terminal, PrintWriter out)
+            throws CommandFailedException {
         if (maxSpans < 1) {
             throw wrong("--max-spans takes a positive number: got " + maxSpans);
         }
         try {
-            TraceId.fromHex(id);
+            StoredTraces.check(id);
         } catch (IllegalArgumentException e) {
             throw wrong(Cells.clean(e.getMessage()));
         }
+        id = StoredTraces.idOf(id, api);
+        super.run(api, json, terminal, out);
+    }
+
+    @Override
+    ApiRequest request() {
         return new ApiRequest("api", "v2", "traces", id)
                 .with("q", TypedQuery.completed(query))
                 .with("keep_hierarchy", query == null ? null : "true");
@@ -61,7 +70,12 @@ final class TraceCommand extends ApiCommand {
         if (spans.size() == 0) {
             throw new CommandFailedException("trace " + id + " was not found");
         }
-        new Waterfall(terminal, out).print(TraceId.fromHex(id), new TraceTree(spans), maxSpans);
+        TraceOperations operations = StoredTraces.operationsOf(answer.path("trace"));
+        spans = spans.with(operations);
+        boolean folds = query == null && !has("--max-spans");
+        new Waterfall(terminal, out)
+                .withRepeats(operations, folds)
+                .print(TraceId.fromHex(id), new TraceTree(spans), maxSpans);
         // A filter may have removed the cause.
         if (query == null) {
             try {

@@ -3,6 +3,8 @@ package io.tempo.app.query;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.terminal.Cells;
+import io.tempo.core.model.Conventions;
+import io.tempo.querier.api.diff.TraceOperations;
 
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -78,6 +80,30 @@ record TraceSpans(List<Span> spans, long startNanos, long endNanos) {
             }
         }
         return of(spans);
+    }
+
+    /** These spans as the web UI shows them: queries by their statement, failures as errors. */
+    TraceSpans with(TraceOperations operations) {
+        List<TraceOperations.NamedSpan> named = operations.spans();
+        List<Span> shown = new ArrayList<>();
+        for (int i = 0; i < spans.size(); i++) {
+            Span span = spans.get(i);
+            boolean isQuery =
+                    named.get(i).span().getAttributesList().stream()
+                            .anyMatch(one -> Conventions.STATEMENT.contains(one.getKey()));
+            shown.add(
+                    new Span(
+                            span.id(),
+                            span.parentId(),
+                            span.service(),
+                            isQuery ? Cells.clean(named.get(i).operation()) : span.name(),
+                            span.kind(),
+                            named.get(i).failed() ? "error" : span.status(),
+                            span.statusMessage(),
+                            span.startNanos(),
+                            span.endNanos()));
+        }
+        return new TraceSpans(shown, startNanos, endNanos);
     }
 
     private static Span span(String service, JsonNode span) {

@@ -1,15 +1,21 @@
 package io.tempo.app.query;
 
+import com.google.common.collect.Sets;
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.Quantity;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.app.terminal.Terminal.Style;
 import io.tempo.app.terminal.Times;
 import io.tempo.core.model.TraceId;
+import io.tempo.querier.api.diff.TraceOperations;
 
 import java.io.PrintWriter;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Deque;
+import java.util.List;
+import java.util.Set;
 
 /**
  * A trace as lines: the tree of spans on the left, then kind, duration, and a bar where the span
@@ -28,6 +34,8 @@ final class Waterfall {
     private final int treeColumns;
     private final int barColumns;
     private final int maxDepth;
+    private final List<String> repeats = new ArrayList<>();
+    private final BitSet folded = new BitSet();
 
     Waterfall(Terminal terminal, PrintWriter out) {
         this.terminal = terminal;
@@ -47,9 +55,37 @@ final class Waterfall {
      */
     private record Line(int span, String lead, int depth, boolean last, int hidden, long longest) {}
 
+    /**
+     * Names the repeated calls above the tree.
+     *
+     * @param operations of the spans that will be printed, in their order
+     * @param folds whether only the first of such calls has a line, besides those that failed
+     */
+    Waterfall withRepeats(TraceOperations operations, boolean folds) {
+        for (TraceOperations.Repeat repeat : operations.slowRepeats()) {
+            repeats.add(
+                    Cells.clean(
+                            "repeated: %d %s %s: %s, %s, %d%% of the trace"
+                                    .formatted(
+                                            repeat.calls().size(),
+                                            terminal.glyph("×", "x"),
+                                            repeat.service(),
+                                            repeat.operation(),
+                                            Quantity.duration(repeat.nanos()),
+                                            Math.round(100.0 * repeat.nanos() / operations.durationNanos()))));
+        }
+        Set<TraceOperations.NamedSpan> later = Sets.newIdentityHashSet();
+        operations.repeats().forEach(one -> later.addAll(one.calls().subList(1, one.calls().size())));
+        List<TraceOperations.NamedSpan> spans = operations.spans();
+        for (int span = 0; folds && span < spans.size(); span++) {
+            folded.set(span, later.contains(spans.get(span)) && !spans.get(span).failed());
+        }
+        return this;
+    }
+
     void print(TraceId id, TraceTree tree, int maxSpans) {
         TraceSpans spans = tree.spans();
-        SpanChoice choice = new SpanChoice(tree, maxSpans);
+        SpanChoice choice = new SpanChoice(tree, maxSpans, folded);
         heading(id, tree, choice);
         Deque<Line> stack = new ArrayDeque<>();
         push(stack, tree, choice, tree.firstRoot(), "", 0);
@@ -142,6 +178,7 @@ final class Waterfall {
                         + (spans.failed() == 0
                                 ? ""
                                 : ", " + Quantity.count(spans.failed(), "error")));
+        repeats.forEach(out::println);
         out.println();
         String end = Quantity.duration(spans.endNanos() - spans.startNanos());
         String axis = "0" + Cells.right(end, barColumns - 1, "");

@@ -2,6 +2,7 @@ package io.tempo.app.ui;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.linecorp.armeria.common.RequestHeaders;
 
 import io.tempo.core.config.Config;
 import io.tempo.core.config.QueryFrontendConfig;
@@ -19,15 +20,18 @@ import java.util.function.Function;
 public final class Settings {
 
     private final Config config;
+    private final boolean isLocal;
     private final Function<TenantId, QueryLimits> limits;
 
     /**
      * Settings of a server.
      *
+     * @param isUnconfigured whether it has no configuration file
      * @param limits a tenant's current query limits
      */
-    public Settings(Config config, Function<TenantId, QueryLimits> limits) {
+    public Settings(Config config, boolean isUnconfigured, Function<TenantId, QueryLimits> limits) {
         this.config = config;
+        this.isLocal = LocalUse.isLocalServer(isUnconfigured, config.server().httpListenAddress());
         this.limits = limits;
     }
 
@@ -35,11 +39,14 @@ public final class Settings {
         return config.ui();
     }
 
-    /** The settings for a tenant. */
-    String json(TenantId tenant) {
+    /** The settings for a tenant's request. */
+    String json(TenantId tenant, RequestHeaders request) {
         QueryLimits own = limits.apply(tenant);
         QueryFrontendConfig common = config.queryFrontend();
         ObjectNode json = JsonNodeFactory.instance.objectNode();
+        if (isLocal && LocalUse.isLocalRequest(request)) {
+            json.put("clear", true);
+        }
         for (var link : ui().links()) {
             json.withArray("links").addObject().put("title", link.title()).put("url", link.url());
         }

@@ -135,7 +135,7 @@ public final class WebUi {
         }
         return HttpResponse.of(
                 headers(MediaType.JSON_UTF_8, "no-cache").build(),
-                HttpData.ofUtf8(settings.json(tenant)));
+                HttpData.ofUtf8(settings.json(tenant, ctx.request().headers())));
     }
 
     private HttpResponse page(String root) {

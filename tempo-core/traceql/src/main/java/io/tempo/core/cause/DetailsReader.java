@@ -9,6 +9,7 @@ import io.tempo.core.names.OperationNamer;
 import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.core.tempopb.TraceRequest;
+import io.tempo.core.traceql.SpanKind;
 
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -203,7 +204,9 @@ public final class DetailsReader {
         if (hint == DetailsHint.CAUSE && ServiceNamer.hasNamespace(texts.service(top))) {
             request.setFullService(texts.service(top));
         }
-        if (hint == DetailsHint.CAUSE && OperationNamer.isOnlyMethod(texts.operation(top))) {
+        if (hint == DetailsHint.CAUSE
+                && (tree.is(top, SpanKind.SERVER)
+                        || OperationNamer.isOnlyMethod(texts.operation(top)))) {
             request.setPath(SpanError.cut(texts.path(top)));
         }
         int named = RequestName.spanBelowRoot(tree, texts);

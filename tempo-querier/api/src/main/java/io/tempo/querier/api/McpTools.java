@@ -1,10 +1,13 @@
 package io.tempo.querier.api;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.querier.api.diff.TraceComparison;
+import io.tempo.querier.api.diff.TraceOperations;
 import io.tempo.querier.api.mcp.Documents;
+import io.tempo.querier.api.mcp.ShortForm;
 import io.tempo.querier.api.mcp.Tool;
 import io.tempo.querier.api.request.ApiException;
 import io.tempo.querier.api.request.Parameters;
@@ -18,9 +21,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** The query API as tools of a language model. */
 final class McpTools {
+
+    private static final int MAX_CHANGED_OPERATIONS = 10;
 
     private final TraceDiffApi differences;
     private final TagApi tags;
@@ -65,8 +71,8 @@ final class McpTools {
     private Tool<Caller> diffTool() {
         return new Tool<>(
                 "trace-diff",
-                "Says how two traces differ: spans that were added or removed, fields and"
-                        + " attributes that changed.",
+                "Says how two traces differ: first the operations that ran more often, less often"
+                        + " or for another time, then spans, fields and attributes.",
                 List.of(
                         Tool.Argument.required("base_trace_id", "the trace to start from"),
                         Tool.Argument.required(
@@ -77,7 +83,8 @@ final class McpTools {
                         sideTime("compare_end"),
                         new Tool.Argument(
                                 "format",
-                                "the kind of result; a summary with the details if left out",
+                                "the kind of result; if left out, a summary that has the details"
+                                        + " only if they are short",
                                 false,
                                 Arrays.stream(TraceComparison.Format.values())
                                         .map(TraceComparison.Format::word)
@@ -160,16 +167,27 @@ final class McpTools {
 
     private Tool.Content diff(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
-        String format =
-                arguments.getOrDefault("format", TraceComparison.Format.SUMMARY_AND_PATCH.word());
+        Optional<String> format = Optional.ofNullable(arguments.get("format"));
+        TraceComparison comparison =
+                differences.compare(side(arguments, "base"), side(arguments, "compare"), caller);
+        List<TraceOperations.OperationChange> changes = comparison.changedOperations();
+        ObjectNode answer = JsonNodeFactory.instance.objectNode();
+        answer.set(
+                "changedOperations",
+                TraceOperations.json(changes.stream().limit(MAX_CHANGED_OPERATIONS).toList()));
+        if (changes.size() > MAX_CHANGED_OPERATIONS) {
+            answer.put("omittedOperations", changes.size() - MAX_CHANGED_OPERATIONS);
+        }
+        answer.setAll(
+                format.isPresent()
+                        ? comparison.json(TraceDiffApi.format(format.get()))
+                        : comparison.json(
+                                TraceComparison.Format.SUMMARY_AND_PATCH, ShortForm.MAX_BYTES / 2));
+        if (format.isEmpty() && answer.get("patchOmitted") instanceof ObjectNode omitted) {
+            omitted.put("advice", "Set format to get the differences of all spans.");
+        }
         return McpForm.FULL.content(
-                "trace-diff",
-                differences.diff(
-                        side(arguments, "base"),
-                        side(arguments, "compare"),
-                        TraceDiffApi.format(format),
-                        caller),
-                "Read single spans with the query of get-trace.");
+                "trace-diff", answer, "Read single spans with the query of get-trace.");
     }
 
     private TraceDiffApi.Side side(Map<String, String> arguments, String role)

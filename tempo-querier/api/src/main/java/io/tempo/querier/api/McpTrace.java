@@ -7,6 +7,7 @@ import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.tempopb.TraceByIDResponse;
 import io.tempo.core.tempopb.TraceCause;
+import io.tempo.querier.api.diff.TraceOperations;
 import io.tempo.querier.api.mcp.Tool;
 import io.tempo.querier.api.request.ApiException;
 import io.tempo.querier.api.request.LogRecordForm;
@@ -18,6 +19,7 @@ import io.tempo.querier.api.response.TraceBody;
 import io.tempo.querier.frontend.context.Caller;
 import io.tempo.querier.job.TraceColumns;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -38,8 +40,8 @@ final class McpTrace {
     Tool<Caller> tool() {
         return new Tool<>(
                 "get-trace",
-                "Gives a trace by its id: its spans with their attributes, and the cause if it"
-                        + " failed. Of a large trace it gives the failed and the longest spans.",
+                "Gives a trace by its id: the cause if it failed, calls that it repeats, and its"
+                        + " spans with their attributes. Of a large trace it gives the failed and the longest spans.",
                 List.of(
                         Tool.Argument.required("trace_id", "up to 32 hexadecimal digits"),
                         Tool.Argument.optional(
@@ -71,11 +73,22 @@ final class McpTrace {
         }
 
         McpForm form = McpForm.FULL.unlessIn(arguments);
-        ObjectNode answer = form.apply(JsonTrees.of(details.toProto()).setAll(spans));
-        ShortTrace.shorten(
-                answer,
-                details.cause().map(TraceCause::getSpanID).stream().toList(),
-                form.maxBytes());
+        ObjectNode summary = JsonTrees.of(details.toProto());
+        List<String> first =
+                new ArrayList<>(details.cause().map(TraceCause::getSpanID).stream().toList());
+        for (TraceOperations.Repeat repeat :
+                new TraceOperations(response.getTrace().getResourceSpansList()).slowRepeats()) {
+            first.add(repeat.calls().getFirst().id());
+            summary.withArrayProperty("repeatedCalls")
+                    .addObject()
+                    .put("service", repeat.service())
+                    .put("operation", repeat.operation())
+                    .put("count", repeat.calls().size())
+                    .put("durationMs", repeat.nanos() / 1e6)
+                    .put("firstSpanID", first.getLast());
+        }
+        ObjectNode answer = form.apply(summary.setAll(spans));
+        ShortTrace.shorten(answer, first, form.maxBytes());
         return form.limited("trace", answer, ADVICE);
     }
 

@@ -39,6 +39,9 @@ public final class QueryApi implements AutoCloseable {
 
     private static final int MIN_BYTES_TO_COMPRESS = 1024;
 
+    private static final String MCP_IS_OFF =
+            "MCP is off: start the server with -query-frontend.mcp-server.enabled, or set"
+                    + " query_frontend.mcp_server.enabled";
     private static final int MAX_PLATFORM_THREADS = 128;
 
     /**
@@ -141,8 +144,11 @@ public final class QueryApi implements AutoCloseable {
         add(server, "regex:^" + api + "/search/tag/(?<tagName>.+)/values$", whole(tags::valuesV1));
         add(server, "regex:^" + api + "/v2/search/tag/(?<tagName>.+)/values$", tags::valuesV2);
         // Not compressed: a stream's events must not wait for each other.
-        mcp.ifPresent(
-                m -> server.service(api + "/mcp", Access.MCP.apply(handler.service(m::serve))));
+        HttpService models =
+                mcp.isPresent()
+                        ? handler.service(mcp.get()::serve)
+                        : (ctx, request) -> PlainText.line(HttpStatus.NOT_FOUND, MCP_IS_OFF);
+        server.service(api + "/mcp", Access.MCP.apply(models));
     }
 
     /**

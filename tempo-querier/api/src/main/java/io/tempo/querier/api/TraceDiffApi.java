@@ -2,7 +2,6 @@ package io.tempo.querier.api;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
@@ -47,17 +46,14 @@ final class TraceDiffApi {
             return PlainText.of(HttpStatus.METHOD_NOT_ALLOWED, "Method Not Allowed");
         }
         JsonNode question = parse(call.body(MAX_REQUEST_BYTES));
-        ObjectNode answer =
-                diff(
-                        side(question, "base"),
-                        side(question, "compare"),
-                        format(Json.pathIgnoringCase(question, "format").asText()),
-                        call.caller());
-        return ResponseFormat.json(answer, List.of());
+        TraceComparison.Format format = format(Json.pathIgnoringCase(question, "format").asText());
+        TraceComparison comparison =
+                compare(side(question, "base"), side(question, "compare"), call.caller());
+        return ResponseFormat.json(comparison.json(format), List.of());
     }
 
     /** Fetches both traces and compares them. */
-    ObjectNode diff(Side base, Side compare, TraceComparison.Format format, Caller caller)
+    TraceComparison compare(Side base, Side compare, Caller caller)
             throws ApiException, InterruptedException {
         String baseId = id(base);
         String compareId = id(compare);
@@ -70,8 +66,7 @@ final class TraceDiffApi {
                     "both traces together are larger than " + most + " bytes");
         }
         return new TraceComparison(
-                        baseId, a.getResourceSpansList(), compareId, b.getResourceSpansList())
-                .json(format);
+                baseId, a.getResourceSpansList(), compareId, b.getResourceSpansList());
     }
 
     private static JsonNode parse(String body) throws ApiException {

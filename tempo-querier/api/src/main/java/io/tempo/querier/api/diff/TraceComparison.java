@@ -32,6 +32,8 @@ public final class TraceComparison {
     private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
 
     private final TraceDiff diff;
+    private final List<ResourceSpans> base;
+    private final List<ResourceSpans> compare;
     private final String baseId;
     private final String compareId;
 
@@ -77,13 +79,25 @@ public final class TraceComparison {
             List<ResourceSpans> base,
             String compareId,
             List<ResourceSpans> compare) {
+        this.base = base;
+        this.compare = compare;
         this.baseId = baseId;
         this.compareId = compareId;
         this.diff = TraceDiff.of(base, compare);
     }
 
+    /** The operations whose number of calls or time differs, the most telling first. */
+    public List<TraceOperations.OperationChange> changedOperations() {
+        return new TraceOperations(base).changesTo(new TraceOperations(compare));
+    }
+
     /** The differences. */
     public ObjectNode json(Format format) {
+        return json(format, MAX_PATCH_BYTES);
+    }
+
+    /** The differences; a summary leaves out a patch of more than so many bytes. */
+    public ObjectNode json(Format format, int maxPatchBytes) {
         return switch (format) {
             case PATCH -> patch();
             case SUMMARY -> TraceSummary.of(diff, baseId, compareId, format.word());
@@ -91,7 +105,7 @@ public final class TraceComparison {
                 ObjectNode summary = TraceSummary.of(diff, baseId, compareId, format.word());
                 ObjectNode patch = patch();
                 int bytes = patch.toString().getBytes(StandardCharsets.UTF_8).length;
-                if (bytes <= MAX_PATCH_BYTES) {
+                if (bytes <= maxPatchBytes) {
                     summary.set("patch", patch);
                 } else {
                     summary.putObject("patchOmitted")

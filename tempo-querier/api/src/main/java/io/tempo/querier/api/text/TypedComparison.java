@@ -1,5 +1,6 @@
 package io.tempo.querier.api.text;
 
+import io.tempo.core.config.schema.Spelling;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 import io.tempo.core.traceql.Scope;
@@ -30,6 +31,10 @@ record TypedComparison(String key, String operator, String value) {
     private static final Map<String, String> SHORT_NAMES =
             Map.of("service", SERVICE, "service.name", SERVICE, "operation", "name");
 
+    private static final List<String> STATUSES = List.of("error", "ok", "unset");
+    private static final List<String> KINDS =
+            List.of("server", "client", "producer", "consumer", "internal", "unspecified");
+
     private static final Pattern NUMBER = Pattern.compile("-?(\\d++\\.?\\d*+|\\.\\d++)");
     private static final Pattern CONSTANT =
             Pattern.compile(
@@ -49,6 +54,17 @@ record TypedComparison(String key, String operator, String value) {
         } catch (TraceQlException e) {
             return Optional.empty();
         }
+    }
+
+    /** For a comparison that names what is not wanted, the one that finds it; otherwise empty. */
+    Optional<TypedComparison> opposite() {
+        if (key.equals("error") && value.equals("false")) {
+            return Optional.of(new TypedComparison(key, "=", "true"))
+                    .filter(_ -> operator.equals("="));
+        }
+        return operator.startsWith("!") && !value.equals("nil")
+                ? Optional.of(new TypedComparison(key, operator.equals("!=") ? "=" : "=~", value))
+                : Optional.empty();
     }
 
     /** Whether it compares a duration with a number, which TraceQL takes for nanoseconds. */
@@ -137,7 +153,8 @@ record TypedComparison(String key, String operator, String value) {
         String bare = isQuoted ? value.substring(1, value.length() - 1) : value;
         StaticType type = type(field);
         if (type == StaticType.STATUS || type == StaticType.KIND) {
-            return bare.matches("[A-Za-z]+") ? bare.toLowerCase(Locale.ROOT) : "";
+            String word = bare.matches("[A-Za-z]+") ? bare.toLowerCase(Locale.ROOT) : "";
+            return Spelling.nearest(word, type == StaticType.KIND ? KINDS : STATUSES).orElse(word);
         }
         if (type == StaticType.DURATION) {
             boolean isNumber = NUMBER.matcher(bare).matches() && Double.parseDouble(bare) != 0;

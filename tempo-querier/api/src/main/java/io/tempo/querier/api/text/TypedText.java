@@ -16,7 +16,8 @@ import java.util.stream.Collectors;
 
 /**
  * The query for a text of words and {@code key=value}. A comparison is a condition if its key is a
- * field or resembles one. All else, and all of an SQL statement, is searched as words.
+ * field or resembles one. All else, and all of an SQL statement, is searched as words. {@link
+ * Negations} leave out whole traces.
  *
  * @param notes where the query may not be what the user expects
  */
@@ -32,6 +33,9 @@ public record TypedText(String query, List<String> notes) {
     private static final Pattern EXPRESSION =
             Pattern.compile("\\|\\||\\bwords\\(|^[!(]|\\s(?i:and|or)\\s++\\(");
     private static final Pattern STARTS_AS_QUERY = Pattern.compile("[(\\s]*+\\{");
+    private static final Pattern STARTS_WITH_NOT = Pattern.compile("(?i)not\\s++\\S++$");
+    private static final String NOT_IS_A_WORD =
+            "\"not\" is searched as a word. To leave out the traces that have a word, type -word.";
     private static final Pattern STARTS_AS_JSON = Pattern.compile("\\{\\s*+\"[^\"]*+\"\\s*+:");
     private static final Pattern STATEMENT =
             Pattern.compile(
@@ -60,6 +64,38 @@ public record TypedText(String query, List<String> notes) {
     /** Reads a text that is no {@linkplain #isQuery query}. The result is valid. */
     public static TypedText of(String typed, KnownAttributes known) {
         String text = typed.strip();
+        // Signs in statements, JSON and pasted lines are no negations.
+        if (text.length() > MAX_ANALYSED_LENGTH
+                || isStatement(text)
+                || text.startsWith("{")
+                || text.contains("\n")) {
+            return filterFor(text, known);
+        }
+        List<String> notes = new ArrayList<>();
+        Negations negations =
+                Negations.in(
+                        text,
+                        known,
+                        term -> {
+                            TypedText negated = filterFor(term, known);
+                            notes.addAll(negated.notes);
+                            return negated.query.substring(1, negated.query.length() - 1).strip();
+                        });
+        if (negations.conditions().isEmpty() || !TraceQl.isValid(negations.query())) {
+            TypedText whole = filterFor(text, known);
+            return STARTS_WITH_NOT.matcher(text).lookingAt()
+                    ? new TypedText(whole.query, List.of(NOT_IS_A_WORD))
+                    : whole;
+        }
+        TypedText rest = filterFor(negations.rest(), known);
+        notes.addAll(rest.notes);
+        notes.add("Traces that have a span with " + negations.condition() + " are left out.");
+        String filter = rest.query.equals("{ }") ? "" : " | " + rest.query;
+        return new TypedText(negations.query() + filter, List.copyOf(notes));
+    }
+
+    /** The query that is one filter. */
+    private static TypedText filterFor(String text, KnownAttributes known) {
         if (EXPRESSION.matcher(text).find() && !isStatement(text)) {
             String braced = "{ " + text + " }";
             String corrected = QueryCorrection.of(braced, known).orElse(braced);

@@ -29,6 +29,12 @@ final class CallChange {
 
     private CallChange() {}
 
+    /** Returns a typical call of a node; if one side makes none, a typical call of its parent. */
+    static Optional<NodeCalls> example(CallNode node, CallNode.Side side) {
+        boolean isMissing = node.visits(side).isEmpty() && !node.isRoot();
+        return NodeCalls.typical((isMissing ? node.parent() : node).visits(side));
+    }
+
     /**
      * Returns whether the node's number of calls varies at all. Tests that cannot find anything are
      * left out of the correction for multiple tests (Tarone, 1990).
@@ -103,6 +109,6 @@ final class CallChange {
                         after,
                         delta,
                         importance * nodes.reach(node -> node.parent().totalRequests(CURRENT)),
-                        NodeCalls.typical(nodes.first().visits(CURRENT))));
+                        example(nodes.first(), CURRENT)));
     }
 }

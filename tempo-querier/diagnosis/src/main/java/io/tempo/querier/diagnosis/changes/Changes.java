@@ -143,7 +143,7 @@ public final class Changes {
         examples.read(
                 ofBaseline,
                 nodes.stream()
-                        .flatMap(node -> NodeCalls.typical(node.visits(BASELINE)).stream())
+                        .flatMap(node -> CallChange.example(node, BASELINE).stream())
                         .toList());
     }
 
@@ -298,7 +298,7 @@ public final class Changes {
                 rows.ids(first.nodes()),
                 tree.queryOf(operation),
                 example.orElse(null),
-                NodeCalls.typical(node.visits(BASELINE)).flatMap(examples::of).orElse(null),
+                CallChange.example(node, BASELINE).flatMap(examples::of).orElse(null),
                 shared,
                 usual);
     }

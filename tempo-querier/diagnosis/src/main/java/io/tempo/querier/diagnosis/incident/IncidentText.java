@@ -134,7 +134,8 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
         boolean isNamed = !called.equals(CallGraph.service(subject.service()));
         if (delay.hasMoreCalls()) {
             return owner
-                    + (isNamed ? " calls " + nameOf(called) + " more often" : " makes more calls");
+                    + " makes more calls per request"
+                    + (isNamed ? " to " + nameOf(called) : "");
         }
         return switch (subject.kind()) {
             case OWN_CODE -> owner + " is slow in its own code";

@@ -1,0 +1,99 @@
+package io.tempo.app.query;
+
+import io.tempo.app.client.ConnectionOptions;
+import io.tempo.app.client.TempoApi;
+import io.tempo.app.terminal.Cells;
+import io.tempo.app.terminal.CommandFailedException;
+import io.tempo.app.terminal.DisplayOptions;
+import io.tempo.app.terminal.Terminal;
+import io.tempo.app.terminal.TimeRange;
+
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+import java.io.PrintWriter;
+import java.util.concurrent.Callable;
+
+/**
+ * What the parts of {@code tempo query} share: the connection, and the output as text or as JSON.
+ * The exit code is 0, 1 if the request failed, 2 if the command line was wrong.
+ */
+abstract class ClientCommand implements Callable<Integer> {
+
+    @Spec private CommandSpec spec;
+    @Mixin private ConnectionOptions connection;
+    @Mixin private DisplayOptions display;
+
+    @Option(names = "--json", description = "print the server's JSON response unchanged")
+    private boolean json;
+
+    private TempoApi api;
+
+    /**
+     * Asks and prints.
+     *
+     * @param json whether JSON is wanted
+     */
+    abstract void run(TempoApi api, boolean json, Terminal terminal, PrintWriter out)
+            throws CommandFailedException;
+
+    static void printJson(String json, Terminal terminal, PrintWriter out) {
+        out.println(terminal.unicode() ? json : ascii(json));
+    }
+
+    /** Whether the command line has an option. */
+    final boolean has(String option) {
+        return spec.commandLine().getParseResult().hasMatchedOption(option);
+    }
+
+    @Override
+    public final Integer call() throws CommandFailedException {
+        Terminal terminal = display.terminal();
+        PrintWriter out = spec.commandLine().getOut();
+        try (TempoApi opened = connection.open()) {
+            api = opened;
+            run(api, json, terminal, out);
+            return 0;
+        } finally {
+            out.flush();
+        }
+    }
+
+    /** The query that a text stands for, which standard error shows. */
+    final TypedQuery.Meant meant(String text, TimeRange range) {
+        TypedQuery.Meant meant = TypedQuery.interpreted(text, range, api);
+        meant.notes().forEach(this::note);
+        return meant;
+    }
+
+    /** The same JSON for an output that cannot show it: only texts hold other characters. */
+    private static String ascii(String json) {
+        StringBuilder ascii = new StringBuilder(json.length());
+        for (int i = 0; i < json.length(); i++) {
+            char c = json.charAt(i);
+            if (c < 0x7f) {
+                ascii.append(c);
+            } else {
+                ascii.append(String.format("\\u%04x", (int) c));
+            }
+        }
+        return ascii.toString();
+    }
+
+    /** One line beside the answer. */
+    final void warn(String message) {
+        note("warning: " + message);
+    }
+
+    final void note(String line) {
+        spec.commandLine().getErr().println(Cells.clean(line));
+    }
+
+    /** The command line is wrong. */
+    final ParameterException wrong(String message) {
+        return new ParameterException(spec.commandLine(), message);
+    }
+}

@@ -1,0 +1,162 @@
+package io.tempo.app.query;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+
+import io.tempo.app.client.ApiRequest;
+import io.tempo.app.client.TempoApi;
+import io.tempo.app.terminal.Cells;
+import io.tempo.app.terminal.CommandFailedException;
+import io.tempo.app.terminal.Quantity;
+import io.tempo.app.terminal.Table;
+import io.tempo.app.terminal.Terminal;
+import io.tempo.app.terminal.Times;
+import io.tempo.querier.api.diff.TraceOperations;
+import io.tempo.querier.api.diff.TraceOperations.NamedSpan;
+import io.tempo.querier.api.diff.TraceOperations.OperationChange;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** {@code tempo query diff}. */
+@Command(
+        name = "diff",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        description = "Compares the operations of two traces. The older one is the baseline.")
+final class DiffCommand extends ClientCommand {
+
+    private static final int MAX_ROWS = 20;
+
+    @Parameters(
+            index = "0",
+            arity = "0..1",
+            paramLabel = "ID",
+            description = "a trace's id, or last for the newest request (default: last)")
+    private String id = StoredTraces.LAST;
+
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "OTHER",
+            description = "the other trace (default: the previous one with the same root operation)")
+    private String otherId;
+
+    private record Side(String id, TraceTree tree, TraceOperations operations) {
+
+        TraceSpans.Span top() {
+            return tree.spans().get(tree.firstRoot());
+        }
+    }
+
+    @Override
+    void run(TempoApi api, boolean json, Terminal terminal, PrintWriter out)
+            throws CommandFailedException {
+        try {
+            StoredTraces.check(id);
+            StoredTraces.check(otherId == null ? id : otherId);
+        } catch (IllegalArgumentException e) {
+            throw wrong(Cells.clean(e.getMessage()));
+        }
+        Side one = read(StoredTraces.idOf(id, api), api);
+        Side other = read(otherId == null ? before(one, api) : StoredTraces.idOf(otherId, api), api);
+        boolean isOlder = one.operations().startNanos() <= other.operations().startNanos();
+        Side base = isOlder ? one : other;
+        Side compare = isOlder ? other : one;
+        List<OperationChange> changes = base.operations().changesTo(compare.operations());
+        if (json) {
+            ObjectNode answer = JsonNodeFactory.instance.objectNode();
+            answer.put("baseTraceId", base.id()).put("compareTraceId", compare.id());
+            answer.set("changedOperations", TraceOperations.json(changes));
+            printJson(answer.toString(), terminal, out);
+            return;
+        }
+        out.println(heading("before", base, terminal));
+        out.println(heading("after ", compare, terminal));
+        out.println();
+        print(changes, terminal, out);
+    }
+
+    private Side read(String traceId, TempoApi api) throws CommandFailedException {
+        TempoApi.Answer response = api.get(new ApiRequest("api", "v2", "traces", traceId));
+        JsonNode answer = response.json();
+        TraceSpans spans = TraceSpans.of(answer.path("trace"));
+        if (spans.size() == 0) {
+            throw new CommandFailedException("trace " + traceId + " was not found");
+        }
+        if (answer.has("message")) {
+            warn("trace " + traceId + ": " + answer.get("message").asText());
+        }
+        response.partial().ifPresent(this::warn);
+        return new Side(traceId, new TraceTree(spans), StoredTraces.operationsOf(answer.path("trace")));
+    }
+
+    /** The id of the newest earlier trace that begins with the same operation. */
+    private static String before(Side side, TempoApi api) throws CommandFailedException {
+        NamedSpan top = side.operations().spans().get(side.tree().firstRoot());
+        String service = side.top().service();
+        String query =
+                "{ resource.service.name = %s && span:operation = %s && nestedSetLeft <= 2 }"
+                        .formatted(
+                                service.isEmpty() ? "nil" : TextNode.valueOf(service),
+                                TextNode.valueOf(top.operation()));
+        long start = side.operations().startNanos();
+        return StoredTraces.newest(
+                        query,
+                        TimeUnit.NANOSECONDS.toSeconds(start) + 2,
+                        trace -> trace.path("startTimeUnixNano").asLong() < start,
+                        api)
+                .orElseThrow(
+                        () ->
+                                new CommandFailedException(
+                                        "no trace of the day before %s begins with %s: name two traces"
+                                                .formatted(side.id(), Cells.clean(top.operation()))));
+    }
+
+    private static String heading(String role, Side side, Terminal terminal) {
+        TraceOperations operations = side.operations();
+        long errors = operations.spans().stream().filter(NamedSpan::failed).count();
+        return "%s  %s  %s  %s: %s, %s, %s%s"
+                .formatted(
+                        role,
+                        side.id(),
+                        Times.clock(operations.startNanos(), terminal.zone()),
+                        side.top().service(),
+                        side.top().name(),
+                        Quantity.duration(operations.durationNanos()),
+                        Quantity.count(operations.spans().size(), "span"),
+                        errors == 0 ? "" : ", " + Quantity.count(errors, "error"));
+    }
+
+    private static void print(List<OperationChange> changes, Terminal terminal, PrintWriter out) {
+        if (changes.isEmpty()) {
+            out.println("both have the same operations, as often and for about as long");
+            return;
+        }
+        Table table =
+                new Table(
+                        new Table.Column("CALLS", true, 0),
+                        new Table.Column("TIME", true, 0),
+                        new Table.Column("SERVICE", false, 12),
+                        new Table.Column("OPERATION", false, 20));
+        String arrow = terminal.glyph(" → ", " -> ");
+        for (OperationChange change : changes.subList(0, Math.min(MAX_ROWS, changes.size()))) {
+            long added = change.compareNanos() - change.baseNanos();
+            table.add(
+                    change.baseCalls() + arrow + change.compareCalls(),
+                    (added < 0 ? "-" : "+") + Quantity.duration(Math.abs(added)),
+                    change.service(),
+                    change.operation());
+        }
+        table.print(terminal, out);
+        if (changes.size() > MAX_ROWS) {
+            out.println("and " + (changes.size() - MAX_ROWS) + " more, which --json lists");
+        }
+    }
+}

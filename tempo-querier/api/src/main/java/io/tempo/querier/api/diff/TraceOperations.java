@@ -1,0 +1,213 @@
+package io.tempo.querier.api.diff;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.google.common.collect.Sets;
+import com.google.protobuf.ByteString;
+
+import io.opentelemetry.proto.trace.v1.ResourceSpans;
+import io.opentelemetry.proto.trace.v1.Span;
+import io.opentelemetry.proto.trace.v1.Status;
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.columns.SpanOutcomes;
+import io.tempo.core.columns.SpanTable;
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.names.OperationNamer;
+import io.tempo.core.names.ServiceNamer;
+import io.tempo.querier.job.TraceColumns;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntFunction;
+
+/**
+ * The spans of a trace by service and operation, which for a database query is its statement. This
+ * shows an N+1 query, and its fix. The web UI has the same thresholds in {@code trace/repeats.ts}.
+ * Immutable.
+ */
+public final class TraceOperations {
+
+    private static final int MIN_REPEATS = 10;
+    private static final int MAX_REPEATED_CALLS = 3;
+
+    /** Of the trace's duration: less time, or a smaller change of time, is not reported. */
+    private static final double MIN_SHARE = 0.1;
+
+    private final List<NamedSpan> spans = new ArrayList<>();
+    private final Map<Operation, List<NamedSpan>> byOperation = new LinkedHashMap<>();
+
+    private record Operation(String service, String name) {}
+
+    /**
+     * A span with what the server concludes about it.
+     *
+     * @param failed whether its status is error or its outcome is a failure
+     * @param isCall whether it is a client span, or has no children
+     */
+    public record NamedSpan(Span span, String operation, boolean failed, boolean isCall) {
+
+        /** In hexadecimal digits. */
+        public String id() {
+            return HexFormat.of().formatHex(span.getSpanId().toByteArray());
+        }
+    }
+
+    /**
+     * Ten or more calls of one operation.
+     *
+     * @param calls the first by start comes first
+     * @param nanos the time in which at least one of them ran
+     */
+    public record Repeat(String service, String operation, List<NamedSpan> calls, long nanos) {}
+
+    /** How often and for how many nanoseconds an operation ran in two traces. */
+    public record OperationChange(
+            String service,
+            String operation,
+            int baseCalls,
+            int compareCalls,
+            long baseNanos,
+            long compareNanos) {}
+
+    /** Names the spans of one trace. */
+    public TraceOperations(List<ResourceSpans> trace) {
+        List<Span> sent =
+                trace.stream()
+                        .flatMap(resource -> resource.getScopeSpansList().stream())
+                        .flatMap(scope -> scope.getSpansList().stream())
+                        .toList();
+        Set<ByteString> parents = new HashSet<>();
+        sent.forEach(span -> parents.add(span.getParentSpanId()));
+        SpanTable table =
+                new SpanTable(
+                        TraceColumns.of(TracesData.newBuilder().addAllResourceSpans(trace).build()));
+        OperationNamer operations = OperationNamer.of(table);
+        ServiceNamer services = new ServiceNamer(table);
+        IntFunction<SpanOutcome> outcomes = SpanOutcomes.of(table);
+        for (int i = 0; i < table.spanCount(); i++) {
+            Span span = sent.get(i);
+            NamedSpan named =
+                    new NamedSpan(
+                            span,
+                            operations.of(i),
+                            span.getStatus().getCode() == Status.StatusCode.STATUS_CODE_ERROR
+                                    || outcomes.apply(i) == SpanOutcome.FAILED,
+                            span.getKind() == Span.SpanKind.SPAN_KIND_CLIENT
+                                    || !parents.contains(span.getSpanId()));
+            spans.add(named);
+            Operation key = new Operation(ServiceNamer.nameIn(services.of(i)), named.operation());
+            byOperation.computeIfAbsent(key, _ -> new ArrayList<>()).add(named);
+        }
+        Comparator<NamedSpan> byStart =
+                Comparator.comparingLong(one -> one.span().getStartTimeUnixNano());
+        byOperation.values().forEach(some -> some.sort(byStart));
+    }
+
+    /** All spans, in the order of the trace. */
+    public List<NamedSpan> spans() {
+        return List.copyOf(spans);
+    }
+
+    /** Unix time of the first start; spans without a time do not count. */
+    public long startNanos() {
+        return spans.stream()
+                .mapToLong(one -> one.span().getStartTimeUnixNano())
+                .filter(start -> start > 0)
+                .min()
+                .orElse(0);
+    }
+
+    /** From the first start to the last end. */
+    public long durationNanos() {
+        long end = spans.stream().mapToLong(one -> one.span().getEndTimeUnixNano()).max().orElse(0);
+        return Math.max(0, end - startNanos());
+    }
+
+    /** All calls that are repeated, those that take most time first. */
+    public List<Repeat> repeats() {
+        List<Repeat> repeats = new ArrayList<>();
+        byOperation.forEach(
+                (key, some) -> {
+                    List<NamedSpan> calls = some.stream().filter(NamedSpan::isCall).toList();
+                    if (calls.size() >= MIN_REPEATS) {
+                        repeats.add(new Repeat(key.service(), key.name(), calls, covered(calls)));
+                    }
+                });
+        repeats.sort(Comparator.comparingLong(Repeat::nanos).reversed());
+        return repeats;
+    }
+
+    /** The few {@link #repeats} that slow the trace down. */
+    public List<Repeat> slowRepeats() {
+        double least = MIN_SHARE * durationNanos();
+        return repeats().stream()
+                .filter(repeat -> repeat.nanos() > least)
+                .limit(MAX_REPEATED_CALLS)
+                .toList();
+    }
+
+    /**
+     * The operations that ran more or less often in another trace, and then those whose time has
+     * changed; each with the largest change of time first.
+     */
+    public List<OperationChange> changesTo(TraceOperations compare) {
+        double least = MIN_SHARE * Math.max(durationNanos(), compare.durationNanos());
+        List<OperationChange> changes = new ArrayList<>();
+        for (Operation key : Sets.union(byOperation.keySet(), compare.byOperation.keySet())) {
+            List<NamedSpan> before = byOperation.getOrDefault(key, List.of());
+            List<NamedSpan> after = compare.byOperation.getOrDefault(key, List.of());
+            long baseNanos = covered(before);
+            long compareNanos = covered(after);
+            if (before.size() != after.size() || Math.abs(compareNanos - baseNanos) > least) {
+                changes.add(
+                        new OperationChange(
+                                key.service(),
+                                key.name(),
+                                before.size(),
+                                after.size(),
+                                baseNanos,
+                                compareNanos));
+            }
+        }
+        changes.sort(
+                Comparator.comparing((OperationChange one) -> one.baseCalls() == one.compareCalls())
+                        .thenComparingLong(one -> -Math.abs(one.compareNanos() - one.baseNanos())));
+        return changes;
+    }
+
+    /** Changes as JSON, with times in milliseconds. */
+    public static ArrayNode json(List<OperationChange> changes) {
+        ArrayNode list = JsonNodeFactory.instance.arrayNode();
+        for (OperationChange change : changes) {
+            list.addObject()
+                    .put("service", change.service())
+                    .put("operation", change.operation())
+                    .put("baseCalls", change.baseCalls())
+                    .put("compareCalls", change.compareCalls())
+                    .put("baseMs", change.baseNanos() / 1e6)
+                    .put("compareMs", change.compareNanos() / 1e6);
+        }
+        return list;
+    }
+
+    /** The length of the union of the times of spans, which are sorted by start. */
+    private static long covered(List<NamedSpan> some) {
+        long nanos = 0;
+        long until = 0;
+        for (NamedSpan one : some) {
+            long start = one.span().getStartTimeUnixNano();
+            long end = one.span().getEndTimeUnixNano();
+            if (start > 0 && end > Math.max(start, until)) {
+                nanos += end - Math.max(start, until);
+                until = end;
+            }
+        }
+        return nanos;
+    }
+}
