@@ -1,8 +1,9 @@
 import { hue, paletteOf } from '../../main/ui/parts/colour';
 import { equal, test } from './testing';
 
-test('services whose names hash alike differ in colour', () => {
-  equal(new Set(['payment', 'search'].map((name) => JSON.stringify(hue(name)))).size, 2);
+test('the colour of a service depends on nothing but its name', () => {
+  // These two hash alike, and only a picture that has both tells them apart.
+  equal(hue('search'), hue('payment'));
 });
 
 test('14 services of one picture differ in colour, whatever their order', () => {

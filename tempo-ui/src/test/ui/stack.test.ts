@@ -225,3 +225,17 @@ test('no line is lost or repeated, however a stack trace is cut and mixed', () =
   }
   equal(parsed > 1500, true);
 });
+
+test("Reactor's checkpoints do not hide the application's first frame", () => {
+  const lines = [
+    'java.lang.IllegalStateException: no stock',
+    '\tat reactor.core.publisher.Mono.block(Mono.java:1)',
+    '\tSuppressed: The stacktrace has been enhanced by Reactor, refer to additional information below: ',
+    'Error has been observed at the following site(s):',
+    ...Array.from({ length: 14 }, (_, i) => `\t*__checkpoint ⇢ Filter${i} [DefaultWebFilterChain]`),
+    'Original Stack Trace:',
+    '\t\tat reactor.core.publisher.Mono.block(Mono.java:1)',
+    '\t\tat shop.Stock.take(Stock.java:7)',
+  ];
+  equal(shown(lines.join('\n'))!.slice(-2), ['[14 more]', '> at shop.Stock.take(Stock.java:7)']);
+});

@@ -3,11 +3,12 @@ import { aligned } from '../../main/ui/trace/clocks';
 import { changeOf, compared } from '../../main/ui/trace/comparison';
 import { flameOf } from '../../main/ui/trace/flame';
 import { frameworkSpansIn } from '../../main/ui/trace/framework';
-import { conversationOf } from '../../main/ui/trace/genAi';
+import { conversationOf, usageOf } from '../../main/ui/trace/genAi';
 import { idOf, nameOf, namesInRun, placeOf, type Trace } from '../../main/ui/trace/model';
 import { outlineOf, type Details } from '../../main/ui/trace/otlp';
 import { repeatsIn } from '../../main/ui/trace/repeats';
 import { foldingOf, foldingText, revealing, rowsOf, turned } from '../../main/ui/trace/rows';
+import { statementOf } from '../../main/ui/trace/statements';
 import { treeOf } from '../../main/ui/trace/tree';
 import { equal, test } from './testing';
 
@@ -194,6 +195,37 @@ test('tokens count once, whether the agent or the calls below it have them', () 
     [sums('30', '10', '20'), sums('30', '', ''), sums('30', '10', ''), sums('20', '10', '20')],
     Array(4).fill([2, 30]),
   );
+});
+
+test('tokens may have the keys of a provider, and unknown ones have no sum', () => {
+  const usage = (values: Record<string, string>) => usageOf(detailsWith(values).attributes);
+  const model = { 'gen_ai.request.model': 'small' };
+  equal(usage({ ...model, cache_read_input_tokens: '9', input_tokens: '4', 'usage.completion_tokens': '2' }), {
+    model: 'small',
+    input: 4,
+    output: 2,
+  });
+  equal(usage({ input_tokens: '4' }), {});
+  const { calls, input, output } = annotationsOf(traceOf('a - 0 9'), () => detailsWith(model)).genAi;
+  equal([calls, input, output], [1, undefined, undefined]);
+});
+
+test('siblings with the same start are ordered by their end', () => {
+  equal(shown(traceOf('a - 0 9', 'b a 1 5', 'c a 1 2', 'd a 1 3')), ['a', '.c', '.d', '.b']);
+});
+
+test('a loop is folded even if its calls do not take turns', () => {
+  const calls = [...'pqppqqpqpqqppqpqppqqpqpq'].map((name, i) => `${100 + i} a ${2 + i} 1 shop 3 ${name}`);
+  equal(shown(traceOf('a - 0 99', 'b a 1 1', ...calls, 'c a 50 1')), ['a', '.b', '.12×p+q', '.c']);
+});
+
+test('statements that differ only in their values are equal', () => {
+  const named = (text: string) => statementOf(detailsWith({ 'db.query.text': text }).attributes);
+  equal(
+    named("/* a */ SELECT t1.a FROM t1\n WHERE b IN (1, -2.5) AND c = 'it''s' AND d = $1::int"),
+    'SELECT t1.a FROM t1 WHERE b IN (?) AND c = ? AND d = ?::int',
+  );
+  equal(named('GET session:7'), undefined);
 });
 
 test('a span without a start does not lengthen its trace', () => {

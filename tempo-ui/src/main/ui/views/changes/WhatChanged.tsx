@@ -19,7 +19,7 @@ import { CallTree } from './CallTree';
 import { DifferingAttributes } from './DifferingAttributes';
 import { Findings } from './Findings';
 import { lastRestart, type Restart } from './runs';
-import { comparingRuns, parametersOf, SideChoice } from './SideChoice';
+import { comparingRuns, isOfRuns, parametersOf, SideChoice } from './SideChoice';
 import { SidesChart } from './SidesChart';
 import { isComparable, useAttributes } from './useAttributes';
 
@@ -127,9 +127,11 @@ function Comparison({
   const incident = incidents.find((one) => String(one.compared?.start) === view.selstart);
   const isElsewhere = ({ service, kind }: { service: string; kind: string }) =>
     Number(service !== incident?.service) + Number(kind !== incident?.kind);
-  const findings = [...(value?.changes.findings ?? [])].sort((a, b) =>
-    incident ? isElsewhere(a) - isElsewhere(b) : 0,
-  );
+  // How often a developer has sent each request in a run says nothing about the code.
+  const isOnlyRate = ({ text }: { text: string }) => isOfRuns(view, restart) && /^[^;]* requests a \w+$/.test(text);
+  const findings = (value?.changes.findings ?? [])
+    .filter((one) => !isOnlyRate(one))
+    .sort((a, b) => (incident ? isElsewhere(a) - isElsewhere(b) : 0));
   const hasBothSides = value && isComparable(value.changes);
   // Whoever asks what sets some errors apart knows the errors already, and the findings would only repeat them.
   const leadsWithAttributes = against === 'rest' && asksForErrors(query);

@@ -88,12 +88,14 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
     onChoose?.(chosen.includes(id) ? chosen.filter((one) => one !== id) : [...chosen, id].slice(-2));
   const longest = traces.reduce((most, trace) => Math.max(most, nanosOf(trace)), 1);
   const query = view.q ?? '';
-  const { columns } = stagesOf(query);
+  const { spans, columns } = stagesOf(query);
   const [unfolded, setUnfolded] = useState(false);
   // A query may well ask for such calls, and a list that has nothing else shows them.
   const requests = traces.filter(({ request }) => !request?.background);
   const folds =
-    !unfolded && requests.length > 0 && (filterOf(query)?.every(({ field }) => field.startsWith('resource.')) ?? false);
+    !unfolded &&
+    requests.length > 0 &&
+    (conditionsOf(splitExclusion(spans).rest)?.every(({ field }) => field.startsWith('resource.')) ?? false);
   const shown = folds ? requests : traces;
   const serviceOf = serviceNamer(shown);
   return (

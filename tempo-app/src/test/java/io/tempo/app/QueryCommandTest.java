@@ -102,6 +102,13 @@ class QueryCommandTest {
     }
 
     @Test
+    void followNeedsAServerWithCursorsAndNoTimeRange() {
+        assertThat(query("search", "--follow").err()).contains("cannot follow");
+        assertThat(asked.getFirst().getQuery()).endsWith("&limit=20&cursor=0");
+        assertThat(query("search", "--follow", "--since", "5m").err()).contains("takes no --start");
+    }
+
+    @Test
     void asksForATrace() throws Exception {
         body = resource("trace.json");
         Outcome outcome = query("trace", "7c3E", "--query", "{ kind = server }");
@@ -300,7 +307,7 @@ class QueryCommandTest {
     @Test
     void namesItsParts() {
         assertThat(Outcome.of("query").err())
-                .startsWith("missing subcommand: search, trace, incidents, errors, changes, map, tags, values, metrics");
+                .startsWith("missing subcommand: search, trace, diff, incidents, errors, changes, map, tags, values, metrics");
         assertThat(Outcome.of("query", "--help").out()).contains("search", "trace", "tags", "metrics");
     }
 }

@@ -45,7 +45,8 @@ final class DiffCommand extends ClientCommand {
             index = "1",
             arity = "0..1",
             paramLabel = "OTHER",
-            description = "the other trace (default: the previous one with the same root operation)")
+            description =
+                    "the other trace (default: the previous one with the same root operation)")
     private String otherId;
 
     private record Side(String id, TraceTree tree, TraceOperations operations) {
@@ -65,7 +66,8 @@ final class DiffCommand extends ClientCommand {
             throw wrong(Cells.clean(e.getMessage()));
         }
         Side one = read(StoredTraces.idOf(id, api), api);
-        Side other = read(otherId == null ? before(one, api) : StoredTraces.idOf(otherId, api), api);
+        Side other =
+                read(otherId == null ? before(one, api) : StoredTraces.idOf(otherId, api), api);
         boolean isOlder = one.operations().startNanos() <= other.operations().startNanos();
         Side base = isOlder ? one : other;
         Side compare = isOlder ? other : one;
@@ -94,7 +96,8 @@ final class DiffCommand extends ClientCommand {
             warn("trace " + traceId + ": " + answer.get("message").asText());
         }
         response.partial().ifPresent(this::warn);
-        return new Side(traceId, new TraceTree(spans), StoredTraces.operationsOf(answer.path("trace")));
+        return new Side(
+                traceId, new TraceTree(spans), StoredTraces.operationsOf(answer.path("trace")));
     }
 
     /** The id of the newest earlier trace that begins with the same operation. */
@@ -116,7 +119,8 @@ final class DiffCommand extends ClientCommand {
                         () ->
                                 new CommandFailedException(
                                         "no trace of the day before %s begins with %s: name two traces"
-                                                .formatted(side.id(), Cells.clean(top.operation()))));
+                                                .formatted(
+                                                        side.id(), Cells.clean(top.operation()))));
     }
 
     private static String heading(String role, Side side, Terminal terminal) {

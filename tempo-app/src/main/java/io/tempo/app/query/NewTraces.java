@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Picks each trace once from the responses of a search with a cursor, which return it again whenever
- * it gets more spans. A trace waits a few rounds for its root. Not thread-safe.
+ * Picks each trace once from the responses of a search with a cursor, which return it again
+ * whenever it gets more spans. A trace waits a few rounds for its root. Not thread-safe.
  */
 final class NewTraces {
 
@@ -24,7 +24,10 @@ final class NewTraces {
 
     private final Set<String> picked =
             Collections.newSetFromMap(
-                    CacheBuilder.newBuilder().maximumSize(REMEMBERED).<String, Boolean>build().asMap());
+                    CacheBuilder.newBuilder()
+                            .maximumSize(REMEMBERED)
+                            .<String, Boolean>build()
+                            .asMap());
     private final Map<String, Waiting> waiting = new LinkedHashMap<>();
     private long round;
 
@@ -36,7 +39,8 @@ final class NewTraces {
         for (JsonNode trace : answer.path("traces")) {
             String id = trace.path("traceID").asText();
             if (!picked.contains(id)) {
-                waiting.merge(id, new Waiting(trace, round), (old, _) -> new Waiting(trace, old.since()));
+                waiting.merge(
+                        id, new Waiting(trace, round), (old, _) -> new Waiting(trace, old.since()));
             }
         }
         List<JsonNode> ready = new ArrayList<>();

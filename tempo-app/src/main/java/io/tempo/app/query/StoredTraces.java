@@ -44,7 +44,9 @@ final class StoredTraces {
         }
     }
 
-    /** The id for an argument. Background work, such as a lone connection, is not the last trace. */
+    /**
+     * The id for an argument. Background work, such as a lone connection, is not the last trace.
+     */
     static String idOf(String argument, TempoApi api) throws CommandFailedException {
         if (!argument.equals(LAST)) {
             return argument;

@@ -19,7 +19,8 @@ final class LocalUse {
 
     /** Names of headers that proxies and tunnels add, in lower case. */
     private static final Pattern FORWARDING =
-            Pattern.compile("via|.*(forwarded|real-ip|client-ip|connecting-ip).*|x-(envoy|original)-.*");
+            Pattern.compile(
+                    "via|.*(forwarded|real-ip|client-ip|connecting-ip).*|x-(envoy|original)-.*");
 
     private LocalUse() {}
 

@@ -9,6 +9,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.openqa.selenium.Keys;
 
 import java.nio.file.Path;
@@ -37,19 +39,22 @@ class ClockTest {
     }
 
     @Test
-    void aListOffersNewTracesAndDoesNotMove(Browser browser) throws Exception {
+    void aListThatIsNotByTimeOffersNewTraces(Browser browser) throws Exception {
         fail("kettle", "no water");
-        browser.open(tempo.address("/ui/?q=service=kettle"));
+        browser.open(tempo.address("/ui/?q=service=kettle&order=longest"));
         browser.see("#query", "{ resource.service.name = \"kettle\" }");
         browser.see(".found", "no water");
         fail("kettle", "no power");
         browser.see(".fresh", "1 new trace");
         assertThat(browser.count(".found > li")).isEqualTo(1);
         browser.click(".fresh", "");
-        browser.see(".found > li:first-child", "no power");
+        browser.see(".found", "no power");
         browser.click(".live-switch", "");
         browser.see(".live-switch[aria-checked=true]:focus", "");
         browser.see("nav [aria-current]", "Search");
+        browser.click(".found a", "Heat");
+        browser.click("nav a", "Search");
+        browser.click(".live-switch[aria-checked=true]", "");
     }
 
     @Test
@@ -114,6 +119,25 @@ class ClockTest {
             browser.checkWidth();
         } finally {
             browser.size(1440, 900);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {-9 * 24, 3})
+    void theFirstPageShowsTracesOfAnotherTime(int hours, Browser browser, @TempDir Path data)
+            throws Exception {
+        try (RunningTempo own =
+                new RunningTempo(data, "query_frontend: {search: {max_duration: 48h}}")) {
+            Shop shop = new Shop(hours);
+            long start = Instant.now().plusSeconds(3600L * hours).toEpochMilli() * 1_000_000;
+            shop.root("attic", "Dust", start, 5).finish();
+            own.send(shop.request());
+            try (var _ = browser.visit(own.address("/ui/"))) {
+                browser.see(".nothing", hours > 0 ? "in the future" : "The newest trace");
+                browser.see(".found", "Dust");
+                browser.click(".nothing a", "Show the hour");
+                browser.see(".summary", "1 request");
+            }
         }
     }
 

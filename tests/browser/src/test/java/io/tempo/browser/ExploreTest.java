@@ -19,10 +19,10 @@ class ExploreTest {
     @Test
     void aServiceLeadsToItsOperationsAndThoseToTheirErrors(Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/"));
-        browser.click("nav a", "Explore");
+        browser.click("nav a", "Services");
         browser.see(".chart .legend", "p99");
         browser.click(".groups a", "web");
-        browser.see("#query", "web");
+        browser.see(".service-heading", "web");
         browser.see(".groups thead", "Operation");
         browser.see(".groups th", "POST /checkout");
         browser.click(".groups .wrongs", "%");
@@ -32,12 +32,38 @@ class ExploreTest {
     }
 
     @Test
+    void aServicePageLeadsToTheTracesOfItsErrorsAndCalls(Browser browser, RunningTempo tempo) {
+        browser.open(tempo.address("/ui/?p=service&service=payment"));
+        browser.see("nav [aria-current]", "Services");
+        browser.see(".groups th", "Charge card");
+        browser.see(".neighbours section:first-child", "web");
+        browser.see(".neighbours section:last-child .wrongs", "3 ·");
+        browser.see(".service-errors .total", "3 failed");
+        browser.checkAccessibility();
+        browser.click(".service-errors .total", "");
+        browser.see(".summary", "3 failed of 3 requests");
+        browser.back();
+        browser.click(".neighbours section:last-child .wrongs", "3 ·");
+        browser.see(".summary", "3 failed of 3 requests");
+        browser.back();
+        browser.click(".neighbours a", "bank-gateway");
+        browser.see(".service-heading", "bank-gateway");
+        browser.size(390, 800);
+        try {
+            browser.checkWidth();
+            browser.checkWidth("nav");
+        } finally {
+            browser.size(1440, 900);
+        }
+    }
+
+    @Test
     void theResultsOfASearchForErrorsAreComparedWithOtherTraces(
             Browser browser, RunningTempo tempo) {
         // The address that the comparison had as a tab of Explore.
         browser.open(tempo.address("/ui/?p=explore&tab=explain&q=%7B%20status%20=%20error%20%7D"));
         browser.see(".against option:checked", "the rest");
-        browser.see(".sides", "Current 100% failed of 3 requests");
+        browser.see(".sides", "Current 100% failed of 3 traces");
         browser.see(".sides .keys:last-child", "Baseline 0% failed");
 
         browser.see(".call-tree", "POST /v2/charges");
@@ -79,7 +105,7 @@ class ExploreTest {
         browser.see(".calls tbody tr", "100%");
         assertThat(browser.count(".viewport .database")).isZero();
         browser.click(".calls tbody a", "payment");
-        browser.see(".builder", "");
+        browser.see(".service-heading", "payment");
         browser.see(".charts", "Duration");
     }
 

@@ -112,7 +112,7 @@ class FirstScreenTest {
 
     @Test
     void aPartThatFailsLeavesTheOthersAndIsRepeatedAlone(Browser browser) {
-        open(browser, "Explore", "quantile");
+        open(browser, "Services", "quantile");
         browser.see(".chart:nth-child(1)", "1,449 in all");
         browser.see(".chart:nth-child(2)", "39 in all");
         browser.see(".chart:nth-child(3) .problem", "Duration: busy");

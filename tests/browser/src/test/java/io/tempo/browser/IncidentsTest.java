@@ -58,7 +58,6 @@ class IncidentsTest {
         browser.see(".open-incident .stack", "HttpTimeoutException");
         browser.see(".open-incident .impact", "POST /checkout");
         browser.checkAccessibility();
-        browser.click(".open-incident a", "Its chart and traces");
         browser.see(".incident-page h2", "bank.example does not answer");
         browser.see(".incident-page .chart", "Error rate");
         browser.see(".incident-page .stack", "HttpTimeoutException");
@@ -116,8 +115,13 @@ class IncidentsTest {
         browser.click("nav a", "Incidents");
         browser.see(".all-incidents .incident.critical", "bank.example");
         browser.checkAccessibility();
-        browser.click(".all-incidents .incident.warning", "more often");
+        browser.click(".all-incidents .incident.warning", "more calls per request");
         browser.see(".incident-page .chart", "Calls per request");
+        browser.click(".incident-page header a", "Service cart");
+        browser.see(".service-incidents .incident", "more calls per request");
+        browser.click("nav a", "Map");
+        browser.see(".summary", "ongoing incident");
+        browser.see(".alarm.warning", "!");
         browser.see(".own-traces .found", "cart");
     }
 

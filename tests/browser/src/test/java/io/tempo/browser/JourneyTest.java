@@ -53,7 +53,7 @@ class JourneyTest {
         browser.see("#query", "{ trace:outcome = \"failed\" }");
 
         browser.see(".found .badge", "failed · 502");
-        assertThat(browser.see(".builder", "Service").getText()).doesNotContain("Outcome");
+        browser.see(".builder .chip", "Outcome");
         browser.click(".found b", "POST /checkout");
         browser.see("main > .cause", cause);
         browser.see(".row.failed", "the bank did not answer");
@@ -208,8 +208,7 @@ class JourneyTest {
             browser.enter("input[name=tenant]", "team-a");
             browser.see(".tenant", "team-a");
             browser.see(".command", "-H 'X-Scope-OrgID: team-a'");
-            browser.click(".zone summary", "");
-            browser.click(".zone a", "Status");
+            browser.click(".top > a", "Status");
             browser.see(".tenant", "team-a");
             browser.see("h1", "Ready");
         }
@@ -236,8 +235,7 @@ class JourneyTest {
     void theStatusShowsTheInstances(Browser browser, @TempDir Path others) throws Exception {
         try (RunningTempo peer = new RunningTempo(others, "peers: {enabled: true}");
                 var _ = browser.visit(peer.address("/"))) {
-            browser.click(".zone summary", "");
-            browser.click(".zone a", "Status");
+            browser.click(".top > a", "Status");
             browser.see(".instances td", "this instance");
             browser.see(".instances small", "log: local");
         }

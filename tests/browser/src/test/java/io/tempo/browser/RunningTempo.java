@@ -51,6 +51,24 @@ final class RunningTempo implements AutoCloseable {
                         ConfigLoader.loadYaml("test.yaml", base + String.join("\n", yaml)));
     }
 
+    private RunningTempo(TempoProcess process) {
+        this.process = process;
+    }
+
+    /** Starts as a developer does, without a configuration file. */
+    static RunningTempo unconfigured(Path data) throws StartException {
+        return new RunningTempo(
+                TempoProcess.start(
+                        ConfigLoader.load(
+                                List.of(
+                                        "-server.http-listen-port=0",
+                                        "-server.grpc-listen-port=0",
+                                        "-distributor.receivers.otlp.http.endpoint=localhost:0",
+                                        "-distributor.receivers.otlp.grpc.endpoint=localhost:0",
+                                        "-storage.trace.local.path=" + data.resolve("blocks"),
+                                        "-live-store.wal.path=" + data.resolve("live")))));
+    }
+
     String address(String path) {
         return "http://localhost:" + process.httpPort() + path;
     }

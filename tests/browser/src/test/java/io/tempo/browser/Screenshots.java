@@ -33,7 +33,7 @@ class Screenshots {
             browser.open(tempo.address("/"));
             browser.see(".summary", "failed");
             browser.see(".release", "");
-            browser.see(".incidents", "more often");
+            browser.see(".incidents", "more calls");
             save(browser, "search.png");
             browser.click(".incident", "The bank did not answer");
             browser.see(".open-incident .stack", "");
@@ -52,9 +52,16 @@ class Screenshots {
             browser.click("nav a", "Map");
             browser.see(".viewport", "catalog");
             save(browser, "map.png");
-            browser.click("nav a", "Explore");
+            browser.click("nav a", "Services");
             browser.see(".groups tbody", "storefront");
             save(browser, "explore.png");
+            browser.click(".groups a", "cart");
+            browser.see(".service-incidents .incident", "");
+            browser.see(".neighbours", "postgresql");
+            browser.size(1280, 1000);
+            save(browser, "service.png");
+            browser.size(1280, 760);
+            browser.click("nav a", "Services");
             browser.enter("#query", "constraint violation");
             browser.see("#query", "constraint violation");
             browser.click("nav a", "Search");

@@ -84,8 +84,7 @@ class SignInTest {
             browser.click("select.tenant option", "shop");
             browser.see(".found", "web");
 
-            browser.click(".zone summary", "");
-            browser.click(".zone a", "Status");
+            browser.click(".top > a", "Status");
             browser.see("h1", "Ready");
             browser.see(".state", "are shown to tokens with the role admin");
             assertThat(browser.count(".problem, .config")).isZero();

@@ -68,8 +68,8 @@ class SymptomToCauseTest {
                 """);
         browser.see(".incident.ended", "bank");
         read(
-                "Click it: the message, the stack trace, who is affected and examples open below"
-                        + " the chart.");
+                "Click it: its page has the message, the stack trace, who is affected and"
+                        + " examples.");
         browser.click(".incident.ended", "bank");
         browser.see(".open-incident .stack .title", "The bank did not answer");
         browser.see(".open-incident .impact", "POST /checkout");
@@ -85,9 +85,11 @@ class SymptomToCauseTest {
         read(
                 """
                 Another incident is ongoing: `cart` sends a query about 25 times in a request, since its release
-                2.5.0. Click it.
+                2.5.0. Go back, click it, and then *What changed*.
                 """);
+        browser.back();
         browser.click(".incident", "cart");
+        browser.click(".incident-page header a", "What changed");
         read(
                 """
                 *Changes* compares the incident with the time before. The attribute that differs is `service.version`.
@@ -97,7 +99,7 @@ class SymptomToCauseTest {
         browser.see(FIRST_CARD + " tbody tr:first-child", "2.5.0");
         read("*Example* opens a request, with the repeated query named above its spans.");
         browser.click(FIRST_FINDING + " a", "Example");
-        browser.see(".repeats", "SELECT prices");
+        browser.see(".repeats", "FROM prices");
     }
 
     private void someRequestsFailAllTheTime(Browser browser) {

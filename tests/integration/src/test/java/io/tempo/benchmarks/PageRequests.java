@@ -44,7 +44,10 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
         pages.put("page Errors, " + filter.label, this::errors);
         pages.put("page Changes, " + filter.label, this::changes);
         pages.put("page Explore, " + filter.label, this::explore);
-        pages.put("page Map, " + filter.label, api -> get(api, "/api/map?shared=true&", spans()));
+        pages.put("page Map, " + filter.label, api -> map(api, spans()));
+        if (filter == MarketFilter.SERVICE) {
+            pages.put("page Service", this::service);
+        }
         return pages;
     }
 
@@ -103,6 +106,18 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
             String plan = encode(changes.path("attributePlan").asText());
             get(api, "/api/changes/attributes?plan=" + plan + "&" + sides);
         }
+    }
+
+    private void map(Api api, String incidentsQuery) {
+        get(api, "/api/map?shared=true&", spans());
+        get(api, INCIDENTS, incidentsQuery);
+    }
+
+    /** It looks for incidents in all traces. */
+    private void service(Api api) {
+        explore(api);
+        get(api, "/api/errors?shared=true&step=1&", spans());
+        map(api, "");
     }
 
     private void explore(Api api) {

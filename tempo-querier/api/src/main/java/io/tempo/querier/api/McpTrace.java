@@ -41,7 +41,8 @@ final class McpTrace {
         return new Tool<>(
                 "get-trace",
                 "Gives a trace by its id: the cause if it failed, calls that it repeats, and its"
-                        + " spans with their attributes. Of a large trace it gives the failed and the longest spans.",
+                    + " spans with their attributes. Of a large trace it gives the failed and the"
+                    + " longest spans.",
                 List.of(
                         Tool.Argument.required("trace_id", "up to 32 hexadecimal digits"),
                         Tool.Argument.optional(

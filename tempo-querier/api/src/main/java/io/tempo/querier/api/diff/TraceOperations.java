@@ -86,7 +86,8 @@ public final class TraceOperations {
         sent.forEach(span -> parents.add(span.getParentSpanId()));
         SpanTable table =
                 new SpanTable(
-                        TraceColumns.of(TracesData.newBuilder().addAllResourceSpans(trace).build()));
+                        TraceColumns.of(
+                                TracesData.newBuilder().addAllResourceSpans(trace).build()));
         OperationNamer operations = OperationNamer.of(table);
         ServiceNamer services = new ServiceNamer(table);
         IntFunction<SpanOutcome> outcomes = SpanOutcomes.of(table);

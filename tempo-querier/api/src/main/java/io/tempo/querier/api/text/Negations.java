@@ -71,7 +71,9 @@ record Negations(List<String> conditions, String rest) {
                 negated =
                         term.group(1) == null
                                 ? Optional.empty()
-                                : TypedComparison.of(term).opposite().flatMap(one -> one.condition(known));
+                                : TypedComparison.of(term)
+                                        .opposite()
+                                        .flatMap(one -> one.condition(known));
             }
             negated = negated.filter(condition -> !condition.isEmpty());
             if (negated.isPresent()) {
@@ -95,9 +97,9 @@ record Negations(List<String> conditions, String rest) {
     }
 
     /**
-     * The query for all spans of the other traces. TraceQL has no operator for that, so it takes all
-     * spans of the unwanted traces, and removes their parents and then their children. That leaves a
-     * span that is alone, which the last filter tests. The web UI recognizes this form.
+     * The query for all spans of the other traces. TraceQL has no operator for that, so it takes
+     * all spans of the unwanted traces, and removes their parents and then their children. That
+     * leaves a span that is alone, which the last filter tests. The web UI recognizes this form.
      */
     String query() {
         return "({ %1$s } && { }) !> (({ %1$s } && { }) !< { !(%1$s) })".formatted(condition());

@@ -33,7 +33,8 @@ public record TypedText(String query, List<String> notes) {
     private static final Pattern EXPRESSION =
             Pattern.compile("\\|\\||\\bwords\\(|^[!(]|\\s(?i:and|or)\\s++\\(");
     private static final Pattern STARTS_AS_QUERY = Pattern.compile("[(\\s]*+\\{");
-    private static final Pattern STARTS_WITH_NOT = Pattern.compile("(?i)not\\s++\\S++$");
+    private static final Pattern STARTS_WITH_NOT =
+            Pattern.compile("(?i)not\\s++(?!found|null)\\S++$");
     private static final String NOT_IS_A_WORD =
             "\"not\" is searched as a word. To leave out the traces that have a word, type -word.";
     private static final Pattern STARTS_AS_JSON = Pattern.compile("\\{\\s*+\"[^\"]*+\"\\s*+:");

@@ -51,11 +51,14 @@ final class TypedTextTest {
                     "read timeout" cart -> { words(`"read timeout" cart`) }
                     status = ERROR -> { status = error }
                     error=true span.kind=server -> { status = error && kind = server }
-                    error=false -> { status != error }
+                    kind=sever status=eror -> { kind = server && status = error }
+                    NOT NULL constraint -5 --force a-b - c -> { words("NOT NULL constraint -5 --force a-b - c") }
+                    name=a OR name!=b -> { (name = "a" || name != "b") }
+                    region!=nil -> { .region != nil }
                     outcome=failed -> { trace:outcome = "failed" }
                     500 http.route=/cart x -> { span.http.route = "/cart" && words("500 x") }
                     service=7 duration>200 -> { resource.service.name = "7" && duration > 200ms }
-                    region='eu west' && exception.type!=E -> { .region = "eu west" && event.exception.type != "E" }
+                    region='eu west' && exception.type=E -> { .region = "eu west" && event.exception.type = "E" }
                     tenant.id==007 -> { span.tenant.id = "007" }
                     name=7 || name=8 -> { name = "7" || name = "8" }
                     status=500 -> { (.status = 500 || .status = "500") }
@@ -64,7 +67,7 @@ final class TypedTextTest {
                     name=a or name=b and error=true -> { (name = "a" || (name = "b" && status = error)) }
                     error=true AND (name=a OR name=b) -> { status = error && (name = "a" || name = "b") }
                     name=a black and white -> { name = "a" && words("black and white") }
-                    http.route=/v1.0/* name!=GET* -> { span.http.route =~ `/v1\\.0/.*` && name !~ "GET.*" }
+                    http.route=/v1.0/* name=GET* -> { span.http.route =~ `/v1\\.0/.*` && name =~ "GET.*" }
                     http.route="/*" region=* -> { span.http.route = "/*" && .region != nil }
                     /pay?qty=0 qty=0 -> { words("/pay?qty=0 qty=0") }
                     select a from t where name = 'x' -> { words("select a from t where name = 'x'") }
@@ -74,6 +77,35 @@ final class TypedTextTest {
     void becomesAQuery(String text, String query) {
         assertThat(TypedText.isQuery(text)).isFalse();
         assertThat(TypedText.of(text, KNOWN).query()).isEqualTo(query);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiterString = "->",
+            quoteCharacter = '§',
+            textBlock =
+                    """
+                    -healthz -> words("healthz") ->
+                    !healthz NOT /metrics -> words("healthz") || words("/metrics") ->
+                    cart AND NOT "GET /ready" AND slow -> words(`"GET /ready"`) -> words("cart slow")
+                    NOT GET -> words("GET") ->
+                    -404 -> words("404") ->
+                    operation!="GET /healthz" -> name = "GET /healthz" ->
+                    name != GET* service=a -> name =~ "GET.*" -> resource.service.name = "a"
+                    name!~.*z -> name =~ ".*z" ->
+                    -http.route=/ready -> span.http.route = "/ready" ->
+                    not service=a -> resource.service.name = "a" ->
+                    NOT (name=a OR name=b) -> (name = "a" || name = "b") ->
+                    !(name="a") -> name = "a" ->
+                    error=false -> status = error ->
+                    """)
+    void aNegationLeavesOutTraces(String text, String excluded, String rest) {
+        TypedText typed = TypedText.of(text, KNOWN);
+        assertThat(typed.query())
+                .isEqualTo(
+                        new Negations(List.of(excluded), "").query()
+                                + (rest == null ? "" : " | { " + rest + " }"));
+        assertThat(typed.notes()).singleElement().asString().contains(excluded, "left out");
     }
 
     @ParameterizedTest
