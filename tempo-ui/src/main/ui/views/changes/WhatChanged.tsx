@@ -151,8 +151,8 @@ function Comparison({
           <div class="sides" role="status">
             <SideSummary look="selected" name="Current" figures={value.changes.current} />
             <SideSummary look="others" name="Baseline" figures={value.changes.baseline} />
-            <p class="hint">Traces include background work, which Search does not count as requests.</p>
           </div>
+          <p class="hint">Traces include background work, which Search does not count as requests.</p>
           {leadsWithAttributes && attributes}
           {(hasBothSides || value.changes.findings.length > 0) && (
             <Findings changes={{ ...value.changes, findings }} sides={value.sides} />

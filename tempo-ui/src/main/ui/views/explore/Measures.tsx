@@ -1,4 +1,4 @@
-import { useMemo } from 'preact/hooks';
+import { useEffect, useMemo } from 'preact/hooks';
 
 import { labelOf, spansIn, unitOf, type Series } from '../../api/metrics';
 import { SERVICE, type Release } from '../../api/releases';
@@ -11,7 +11,7 @@ import { FAILED, FULL_SERVICE, narrowed, testsSingleSpans } from '../../query/co
 import { alsoWith, fittedSeries, leavesSpansOpen, partOf, REQUESTS, selecting } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
 import type { Range } from '../../state/range';
-import { linkChoosing, type View } from '../../state/url';
+import { change, linkChoosing, type View } from '../../state/url';
 import { groupsOf, ORDERS, seriesFor } from './groups';
 import { GroupChoices, GroupTable } from './GroupTable';
 import type { Step } from './trend';
@@ -35,6 +35,12 @@ export function Measures({ view, range }: { view: View; range: Range }) {
     },
     [spans, range, view.tenant],
   );
+  // A service that serves no requests, such as a library, has only other spans to show.
+  useEffect(() => {
+    if (isOfService && !view.of && value?.all === 0) {
+      change({ of: 'spans' }, true);
+    }
+  }, [value]);
   // All else is asked for at once, and again if the spans fill only a small part of the range.
   const shown = value?.part ?? range;
   const { value: releases } = useReleases(shown);

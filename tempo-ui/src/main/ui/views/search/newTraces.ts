@@ -52,8 +52,9 @@ export function useNewTraces(
     const listed = answer.traces ?? [];
     const isByTime = view.order !== 'longest';
     const mayUpdate = isByTime && !view.arriving && listed.length <= limit;
-    // A trace may arrive some seconds after it began, and then only counts if it would be in the list.
-    const from = settled || !isByTime ? range.end : range.end - 3 * ARRIVING_SECONDS;
+    // A trace may arrive long after it began, and then only counts if it would be in the list. Without a query, a
+    // search ends with the newest traces; with one, it may have to scan its whole range.
+    const from = settled || !isByTime ? range.end : query ? range.end - 3 * ARRIVING_SECONDS : range.start;
     const after = settled || !isByTime ? 1000 * from : answer.nextPage ? Math.min(...listed.map(startMillis)) : 0;
     const shortest = mayUpdate && !settled && listed.length > 0 ? QUIET_EVERY_MILLIS : EVERY_MILLIS;
     void (async () => {

@@ -90,9 +90,9 @@ class FirstScreenTest {
     @Test
     void aNewErrorIsAnIncidentThatOpensItsGroup(Browser browser) {
         open(browser, "Search", "");
+        browser.see(".durations .period", "");
         browser.click(".incident", "disk full");
         browser.see(".open-incident .full-message", "disk full");
-        browser.see(".durations .period", "");
     }
 
     @Test

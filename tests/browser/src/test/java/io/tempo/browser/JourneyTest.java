@@ -86,7 +86,7 @@ class JourneyTest {
         browser.see(OPTION, "\"payment\"");
         browser.press(Keys.TAB);
         browser.press(Keys.ENTER);
-        browser.see(".matches", "Charge card");
+        browser.see(".summary", "8 spans match");
         browser.press("&& status == error");
         browser.see("#query >>> .wrong", "=");
         browser.click(".correction button", "&& status = error");

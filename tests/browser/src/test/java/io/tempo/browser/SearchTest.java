@@ -101,7 +101,7 @@ class SearchTest {
         browser.see(".found .cause", "POST /v2/charges");
         browser.enter("#query", "{ service.name = stock }");
         browser.click(".correction button", "{ resource.service.name = \"stock\" }");
-        browser.see(".matches", "Reserve items");
+        browser.see(".summary", "8 spans match");
     }
 
     @Test
