@@ -3,8 +3,9 @@ import { Problem, Warnings } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
 import { Figures, Name } from '../map/CallCells';
 import type { PartProps } from './part';
+import { Queries } from './Queries';
 
-/** The callers and the dependencies of a service, with the figures of the map. */
+/** The callers and the dependencies of a service, with the figures of the map, and its queries. */
 export function Neighbours({ service, spans, range, view }: PartProps) {
   const { value, failure, running } = useAnswer((signal) => mapOf(spans, range, signal), [spans, range, view.tenant]);
   if (!value) {
@@ -15,6 +16,7 @@ export function Neighbours({ service, spans, range, view }: PartProps) {
     const { kind, name, condition } = nodes.get(id)!;
     return kind === 'service' && (name === service || condition?.endsWith(` ${JSON.stringify(service)}`));
   };
+  const toDatabases = value.edges.filter(({ from, to }) => isOwn(from) && nodes.get(to)!.kind === 'database');
   const table = (title: string, edges: Edge[], end: 'from' | 'to') => (
     <section>
       <h3>
@@ -56,6 +58,9 @@ export function Neighbours({ service, spans, range, view }: PartProps) {
           'to',
         )}
       </div>
+      {toDatabases.length > 0 && (
+        <Queries spans={spans} calls={toDatabases.map(({ condition }) => condition)} range={range} view={view} />
+      )}
     </>
   );
 }

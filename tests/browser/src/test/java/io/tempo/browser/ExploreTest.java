@@ -48,6 +48,8 @@ class ExploreTest {
         browser.back();
         browser.click(".neighbours a", "bank-gateway");
         browser.see(".service-heading", "bank-gateway");
+        browser.open(tempo.address("/ui/?p=service&service=catalog"));
+        browser.see(".queries th a", "products");
         browser.size(390, 800);
         try {
             browser.checkWidth();

@@ -17,6 +17,7 @@ import java.net.URLEncoder;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.function.Consumer;
 
 /**
@@ -108,16 +109,43 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
         }
     }
 
-    private void map(Api api, String incidentsQuery) {
-        get(api, "/api/map?shared=true&", spans());
+    private JsonNode map(Api api, String incidentsQuery) {
+        JsonNode map = get(api, "/api/map?shared=true&", spans());
         get(api, INCIDENTS, incidentsQuery);
+        return map;
     }
 
     /** It looks for incidents in all traces. */
     private void service(Api api) {
         explore(api);
         get(api, "/api/errors?shared=true&step=1&", spans());
-        map(api, "");
+        JsonNode map = map(api, "");
+        Map<String, JsonNode> nodes = new LinkedHashMap<>();
+        map.path("nodes").forEach(node -> nodes.put(node.path("id").asText(), node));
+        StringJoiner calls = new StringJoiner(" || ");
+        for (JsonNode edge : map.path("edges")) {
+            String caller = nodes.get(edge.path("from").asText()).path("name").toString();
+            if (filter.query.contains(caller)
+                    && nodes.get(edge.path("to").asText())
+                            .path("kind")
+                            .asText()
+                            .equals("database")) {
+                calls.add("(" + edge.path("condition").asText() + ")");
+            }
+        }
+        if (calls.length() > 0) {
+            String queries = filter.query.replace("}", "&& (" + calls + ") } | ");
+            String by = " by (" + SERVICE + ", span:operation";
+            String hints = ") with (exemplars=false, join=false)";
+            // PageCheck knows the totals of requests, not those of queries.
+            for (String measure : List.of("rate()" + by + ", span:outcome", QUANTILES + by)) {
+                String question = ServerApi.question(queries + measure + hints, start, end);
+                int status =
+                        api.apply("/api/metrics/query_range?step=1&exact=true&" + question)
+                                .status();
+                require(status == 200, "no queries of the service");
+            }
+        }
     }
 
     private void explore(Api api) {
