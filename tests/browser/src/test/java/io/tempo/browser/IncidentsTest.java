@@ -117,12 +117,12 @@ class IncidentsTest {
         browser.checkAccessibility();
         browser.click(".all-incidents .incident.warning", "more calls per request");
         browser.see(".incident-page .chart", "Calls per request");
+        browser.see(".own-traces .found", "cart");
         browser.click(".incident-page header a", "Service cart");
         browser.see(".service-incidents .incident", "more calls per request");
         browser.click("nav a", "Map");
         browser.see(".summary", "ongoing incident");
         browser.see(".alarm.warning", "!");
-        browser.see(".own-traces .found", "cart");
     }
 
     @Test
@@ -200,7 +200,7 @@ class IncidentsTest {
         browser.see(
                 FIRST_FINDING, "FROM prices WHERE product_id = ? to postgresql cart-db/cart: 1 →");
         browser.click(FIRST_FINDING + " a", "Example");
-        browser.see(".repeats", "SELECT prices");
+        browser.see(".repeats", "FROM prices");
     }
 
     @Test
