@@ -83,9 +83,9 @@ class IncidentsTest {
         tempo.send(shop.request());
 
         browser.open(tempo.address("/ui/?start=" + (end - 3600) + "&end=" + end));
+        browser.see(".durations .grid text", "10 min");
         browser.click(".incident", "quota exceeded");
         browser.see(".open-incident .impact", "1 request");
-        browser.see(".durations .grid text", "10 min");
     }
 
     @Test
