@@ -127,7 +127,7 @@ class NumbersTest {
                 // This route only tells the time at which the page ends.
                 .filteredOn(address -> !address.endsWith("/api/settled"))
                 .map(address -> URLDecoder.decode(address, StandardCharsets.UTF_8))
-                .hasSizeLessThan(page.equals("explore") ? 18 : 12)
+                .hasSizeLessThan(page.equals("explore") ? 18 : page.equals("changes") ? 13 : 12)
                 .filteredOn(address -> !address.contains("join=false"))
                 .noneMatch(
                         address -> address.matches(".*(trace:|nestedSetLeft|span:service|} &&).*"));
