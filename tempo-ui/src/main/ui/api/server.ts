@@ -20,6 +20,8 @@ export interface ServerSettings {
   otlpHttpIsLocal?: boolean;
   /** Whether senders need a token. */
   needsToken?: boolean;
+  /** Whether this is a developer's own server, whose traces the page offers to delete. */
+  clear?: boolean;
   /** The file systems of the server's local folders. */
   disks?: { use: string; totalBytes: number; usableBytes: number }[];
 }

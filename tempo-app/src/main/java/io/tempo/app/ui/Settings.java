@@ -2,6 +2,7 @@ package io.tempo.app.ui;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.linecorp.armeria.common.RequestHeaders;
 
 import io.tempo.core.config.AuthConfig;
 import io.tempo.core.config.Config;
@@ -22,6 +23,7 @@ import java.util.function.Function;
 public final class Settings {
 
     private final Config config;
+    private final boolean isLocal;
     private final Function<TenantId, QueryLimits> limits;
     private final Function<TenantId, Stored> stored;
 
@@ -38,14 +40,17 @@ public final class Settings {
     /**
      * Settings of a server.
      *
+     * @param isUnconfigured whether it has no configuration file
      * @param limits a tenant's current query limits
      */
     public Settings(
             Config config,
+            boolean isUnconfigured,
             Function<TenantId, QueryLimits> limits,
             Function<TenantId, Stored> stored) {
         this.stored = stored;
         this.config = config;
+        this.isLocal = LocalUse.isLocalServer(isUnconfigured, config.server().httpListenAddress());
         this.limits = limits;
     }
 
@@ -54,14 +59,17 @@ public final class Settings {
     }
 
     /**
-     * The settings for a tenant.
+     * The settings for a tenant's request.
      *
      * @param withStored whether to add the size of the blocks, which visits each of them
      */
-    String json(TenantId tenant, boolean withStored) {
+    String json(TenantId tenant, RequestHeaders request, boolean withStored) {
         QueryLimits own = limits.apply(tenant);
         QueryFrontendConfig common = config.queryFrontend();
         ObjectNode json = JsonNodeFactory.instance.objectNode();
+        if (isLocal && LocalUse.isLocalRequest(request)) {
+            json.put("clear", true);
+        }
         for (var link : ui().links()) {
             json.withArray("links").addObject().put("title", link.title()).put("url", link.url());
         }

@@ -135,7 +135,11 @@ public final class WebUi {
         }
         return HttpResponse.of(
                 headers(MediaType.JSON_UTF_8, "no-cache").build(),
-                HttpData.ofUtf8(settings.json(tenant, ctx.queryParams().contains("stored"))));
+                HttpData.ofUtf8(
+                        settings.json(
+                                tenant,
+                                ctx.request().headers(),
+                                ctx.queryParams().contains("stored"))));
     }
 
     private HttpResponse page(String root) {
