@@ -171,11 +171,11 @@ class PeerLiveStoreTest {
         Instance original = peers.start(log);
         original.send(peers.request(TRACES));
         Instance clone = peers.start(log, "clone", "clone:9095", original.disk);
-        List<Member> members = clone.peer.roster().members();
+        List<Member> members = clone.peer.membership().members();
 
         assertThat(clone.step(clone.peer::takeOverMissing)).isTrue();
 
-        assertThat(clone.peer.roster().members()).hasSize(2).isEqualTo(members);
+        assertThat(clone.peer.membership().members()).hasSize(2).isEqualTo(members);
         peers.assertWhole(clone);
     }
 
@@ -212,14 +212,14 @@ class PeerLiveStoreTest {
     void anOutageOfTheStoreCausesNoTakeover() throws IOException {
         List<Instance> all = List.of(peers.start(BUCKET), peers.start(BUCKET));
         all.getFirst().send(peers.request(TRACES));
-        List<Member> before = all.getFirst().peer.roster().members();
+        List<Member> before = all.getFirst().peer.membership().members();
         all.forEach(instance -> instance.storeDown = true);
         peers.pass(Duration.ofMinutes(3));
         assertThat(all.getFirst().query().missing()).anyMatch(m -> m.contains("list of instances"));
 
         all.forEach(instance -> instance.storeDown = false);
         peers.pass(Duration.ofMinutes(3));
-        assertThat(all.getFirst().peer.roster().members()).isEqualTo(before);
+        assertThat(all.getFirst().peer.membership().members()).isEqualTo(before);
         peers.assertWhole(all.getFirst());
     }
 
@@ -231,7 +231,7 @@ class PeerLiveStoreTest {
         lost.kill();
 
         peers.pass(Duration.ofMinutes(9));
-        assertThat(other.peer.roster().entries())
+        assertThat(other.peer.membership().entries())
                 .extracting(MembershipSnapshot.Entry::state)
                 .containsExactly(MembershipSnapshot.State.MISSING, MembershipSnapshot.State.SELF);
         assertThat(other.query().missing()).isNotEmpty();

@@ -458,15 +458,15 @@ final class SimulatedPeers implements AutoCloseable {
 
         /** Asks for all spans, as a query-frontend does. */
         Answer query() throws IOException {
-            MembershipSnapshot roster = peer.roster();
+            MembershipSnapshot snapshot = peer.membership();
             KnownBlocks known = blocks.known(TENANT);
             Answer answer = new Answer(new HashMap<>(), new ArrayList<>(known.missing()));
-            roster.doubt().ifPresent(answer.missing::add);
+            snapshot.doubt().ifPresent(answer.missing::add);
             for (BlockMeta meta : known.blocks().live()) {
                 addStored(meta, answer.spans);
             }
             Set<UUID> ids = known.blocks().ids();
-            for (Member member : roster.members()) {
+            for (Member member : snapshot.members()) {
                 Optional<Instance> asked = at(member).filter(this::reaches);
                 if (asked.isEmpty()) {
                     answer.missing.add(member + " is unreachable");

@@ -85,15 +85,15 @@ public final class PeerSpans implements RecentSpans {
 
     @Override
     public Optional<Instances> instances() {
-        MembershipSnapshot roster = peer.roster();
+        MembershipSnapshot snapshot = peer.membership();
         Optional<Member> self = peer.self();
         List<Instances.Instance> others =
-                roster.members().stream()
+                snapshot.members().stream()
                         .filter(member -> !member.isOld() && !self.equals(Optional.of(member)))
                         .map(PeerSpans::instance)
                         .toList();
         return Optional.of(
-                new Instances(self.map(PeerSpans::instance), others, roster.doubt().isEmpty()));
+                new Instances(self.map(PeerSpans::instance), others, snapshot.doubt().isEmpty()));
     }
 
     private static Instances.Instance instance(Member member) {

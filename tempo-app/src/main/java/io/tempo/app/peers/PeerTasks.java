@@ -64,7 +64,7 @@ public final class PeerTasks implements AutoCloseable {
     private void heartbeat(Peer peer, PeerClient client) throws IOException {
         heartbeatNanos = System.nanoTime();
         peer.heartbeat();
-        client.retain(peer.roster().members());
+        client.retain(peer.membership().members());
     }
 
     @Override

@@ -19,14 +19,14 @@ public final class PeersPage {
     private PeersPage() {}
 
     public static StatusPage of(Peer peer, PeerClient client) {
-        return new StatusPage("/status/peers", "Instances", () -> json(peer.roster(), client));
+        return new StatusPage("/status/peers", "Instances", () -> json(peer.membership(), client));
     }
 
-    private static JsonNode json(MembershipSnapshot roster, PeerClient client) {
+    private static JsonNode json(MembershipSnapshot snapshot, PeerClient client) {
         ObjectNode page = JsonNodeFactory.instance.objectNode();
-        roster.doubt().ifPresent(doubt -> page.put("problem", doubt));
+        snapshot.doubt().ifPresent(doubt -> page.put("problem", doubt));
         ArrayNode instances = page.putArray("instances");
-        for (MembershipSnapshot.Entry entry : roster.entries()) {
+        for (MembershipSnapshot.Entry entry : snapshot.entries()) {
             Member member = entry.member();
             instances
                     .addObject()

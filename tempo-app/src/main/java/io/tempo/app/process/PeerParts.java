@@ -172,13 +172,13 @@ final class PeerParts implements RecentParts {
 
         FrontendMetrics metrics = new FrontendMetrics(shell.metrics());
         JobQueue queue = new JobQueue(config.queryFrontend().maxOutstandingPerTenant(), metrics);
-        PeerJobs recent = new PeerJobs(peer::roster, client, own);
+        PeerJobs recent = new PeerJobs(peer::membership, client, own);
         Queriers queriers = spread(Queriers.of(shell, backend.store(), recent, PROCESSORS), server);
         shell.serving("querier", queriers.start(queue, WAITING_JOBS));
         shell.serving("job-queue", queue);
         FrontendApi.add(
                 shell,
-                new RecentSource.Peers(peer::roster),
+                new RecentSource.Peers(peer::membership),
                 backend.store(),
                 backend.list(),
                 queue,
@@ -195,7 +195,7 @@ final class PeerParts implements RecentParts {
                 own.scans() + own.waitingScans(),
                 id -> peer.self().filter(self -> self.id().toString().equals(id)).isPresent());
         return new Queriers(
-                new SpreadScans(peer::roster, client, own.runner(), shell.metrics()),
+                new SpreadScans(peer::membership, client, own.runner(), shell.metrics()),
                 own.scans(),
                 own.waitingScans());
     }
@@ -205,7 +205,7 @@ final class PeerParts implements RecentParts {
             Gauge.builder(
                             "tempo_peers_members",
                             () ->
-                                    peer.roster().entries().stream()
+                                    peer.membership().entries().stream()
                                             .filter(entry -> entry.state() == state)
                                             .count())
                     .description("Instances that this one knows")
@@ -246,7 +246,7 @@ final class PeerParts implements RecentParts {
 
     @Override
     public int distributors() {
-        return peer.roster().active().size();
+        return peer.membership().active().size();
     }
 
     private void leave() {

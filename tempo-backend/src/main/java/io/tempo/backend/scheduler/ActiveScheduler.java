@@ -61,7 +61,7 @@ final class ActiveScheduler {
     private static final Duration FLAGS_COUNT = Duration.ofDays(1);
 
     private final JobLock jobLock = new JobLock();
-    private final SchedulerStateStore ledger;
+    private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
     private final FinishedJobs finished;
     private final Committer committer;
@@ -85,17 +85,17 @@ final class ActiveScheduler {
     private record Assigned(MergeQueue.Merge merge, long bytes) {}
 
     ActiveScheduler(
-            SchedulerStateStore ledger,
+            SchedulerStateStore stateStore,
             SchedulerContext context,
             FinishedJobs finished,
             LocalRedactions local,
             BlockListRefresh refresh) {
-        this.ledger = ledger;
+        this.stateStore = stateStore;
         this.context = context;
         this.finished = finished;
-        this.expired = new ExpiredBlocks(ledger, context, jobLock);
-        this.committer = new Committer(ledger, context, expired);
-        this.holds = new RetentionHolds(ledger, context);
+        this.expired = new ExpiredBlocks(stateStore, context, jobLock);
+        this.committer = new Committer(stateStore, context, expired);
+        this.holds = new RetentionHolds(stateStore, context);
         this.merges = new MergeQueue(context, holds);
         this.indexes =
                 new IndexScheduler(
@@ -103,29 +103,29 @@ final class ActiveScheduler {
                                 context.indexes(),
                                 context.blocks(),
                                 context.sizes(),
-                                new CompactionOutlook(ledger, context, merges, jobLock),
+                                new CompactionOutlook(stateStore, context, merges, jobLock),
                                 context.clocks(),
                                 context.settings().quietAfter(),
                                 SILENCE));
         this.redactions =
                 new RedactionQueue(
                         new RedactionRun.Parts(
-                                ledger,
+                                stateStore,
                                 context,
                                 expired,
-                                new BlockDeleter(ledger, context, expired),
+                                new BlockDeleter(stateStore, context, expired),
                                 indexes,
                                 local,
-                                new OtherProcesses(ledger, context),
+                                new OtherProcesses(stateStore, context),
                                 refresh,
                                 jobLock));
-        this.retention = new Retention(ledger, context, expired, holds, redactions);
-        this.disk = new DiskSpace(ledger, context, expired);
+        this.retention = new Retention(stateStore, context, expired, holds, redactions);
+        this.disk = new DiskSpace(stateStore, context, expired);
         this.since = context.clocks().nanos();
     }
 
-    SchedulerStateStore ledger() {
-        return ledger;
+    SchedulerStateStore stateStore() {
+        return stateStore;
     }
 
     boolean isReady() {
@@ -155,7 +155,7 @@ final class ActiveScheduler {
 
     /** Checks a reserved job's blocks in the store and stores the job, or else withdraws it. */
     private boolean confirm(BlockJob job) throws IOException {
-        RunningJob running = ledger.state().job(job.id()).orElse(null);
+        RunningJob running = stateStore.state().job(job.id()).orElse(null);
         if (running == null) {
             return false;
         }
@@ -164,7 +164,7 @@ final class ActiveScheduler {
             if (running.redaction() != null
                     || (areReplaceable(job.tenant(), job.inputs(), job.kind())
                             && areOriginalsLive(job))) {
-                ledger.flushIfCheap();
+                stateStore.flushIfCheap();
                 confirmed = true;
                 context.metrics().created(running);
                 LOG.debug("assigned to worker {}: {}", running.worker(), running);
@@ -173,7 +173,7 @@ final class ActiveScheduler {
         } finally {
             if (!confirmed) {
                 context.metrics().dropped(job.tenant(), job.kind());
-                ledger.changeNowStoreLater(state -> state.without(running));
+                stateStore.changeNowStoreLater(state -> state.without(running));
                 heartbeatNanos.remove(job.id());
             }
         }
@@ -189,13 +189,13 @@ final class ActiveScheduler {
             if (redaction.isPresent()) {
                 return redaction;
             }
-            for (MergeQueue.Merge merge = merges.next(ledger.state());
+            for (MergeQueue.Merge merge = merges.next(stateStore.state());
                     merge != null;
-                    merge = merges.next(ledger.state())) {
+                    merge = merges.next(stateStore.state())) {
                 long bytes = context.sizes().of(merge.inputs());
                 Optional<BlockJob.Operation> operation =
                         disk.hasRoomFor(bytes + bytesOfRunningMerges()) && areIdle(merge.inputs())
-                                ? merges.operation(merge, ledger.state().busy())
+                                ? merges.operation(merge, stateStore.state().busy())
                                 : Optional.empty();
                 if (operation.isPresent()) {
                     BlockJob job = begin(merge, operation.get(), worker);
@@ -210,7 +210,8 @@ final class ActiveScheduler {
     }
 
     private long bytesOfRunningMerges() {
-        assigned.keySet().retainAll(ledger.state().jobs().stream().map(RunningJob::id).toList());
+        assigned.keySet()
+                .retainAll(stateStore.state().jobs().stream().map(RunningJob::id).toList());
         return assigned.values().stream().mapToLong(Assigned::bytes).sum();
     }
 
@@ -220,7 +221,7 @@ final class ActiveScheduler {
     }
 
     private Optional<BlockJob> nextRedaction(String worker) throws IOException {
-        Set<UUID> excluded = ledger.state().excluded(context.clocks().now());
+        Set<UUID> excluded = stateStore.state().excluded(context.clocks().now());
         for (RedactionQueue.Step step = redactions.next(excluded);
                 step != null;
                 step = redactions.next(excluded)) {
@@ -262,13 +263,15 @@ final class ActiveScheduler {
 
     private BlockJob begin(BlockJob job, String worker, UUID redaction) throws IOException {
         RunningJob running = RunningJob.of(job, worker, context.clocks().now(), redaction);
-        ledger.changeNowStoreLater(state -> state.with(running));
+        stateStore.changeNowStoreLater(state -> state.with(running));
         heartbeatNanos.put(job.id(), context.clocks().nanos());
         return job;
     }
 
     private boolean areIdle(List<BlockMeta> blocks) {
-        return blocks.stream().map(BlockMeta::blockId).noneMatch(ledger.state().busy()::contains);
+        return blocks.stream()
+                .map(BlockMeta::blockId)
+                .noneMatch(stateStore.state().busy()::contains);
     }
 
     /** Whether blocks still exist and may be replaced. */
@@ -321,7 +324,7 @@ final class ActiveScheduler {
 
     /** As {@link JobSource#isWanted}. */
     boolean isWanted(UUID id) {
-        if (ledger.state().job(id).isEmpty()) {
+        if (stateStore.state().job(id).isEmpty()) {
             return indexes.isWanted(id);
         }
         heartbeatNanos.put(id, context.clocks().nanos());
@@ -339,9 +342,9 @@ final class ActiveScheduler {
                 result instanceof BlockJobResult.Rewritten ? goneInput(id) : Optional.empty();
         Optional<Commit> commit = Optional.empty();
         synchronized (jobLock) {
-            RunningJob job = ledger.state().job(id).orElse(null);
+            RunningJob job = stateStore.state().job(id).orElse(null);
             if (job == null) {
-                return ledger.state().hasCommit(id) || finished.hasSucceeded(id);
+                return stateStore.state().hasCommit(id) || finished.hasSucceeded(id);
             }
             switch (result) {
                 case BlockJobResult.Rewritten(BlockMeta block) -> {
@@ -360,14 +363,14 @@ final class ActiveScheduler {
                 case BlockJobResult.Returned _ -> giveBack(job);
             }
         }
-        ledger.flushIfCheap();
+        stateStore.flushIfCheap();
         commit.ifPresent(this::finish);
         return true;
     }
 
     /** An input of a running job that another program has removed. Busy blocks need no lock. */
     private Optional<UUID> goneInput(UUID id) throws IOException {
-        RunningJob job = ledger.state().job(id).orElse(null);
+        RunningJob job = stateStore.state().job(id).orElse(null);
         for (UUID input : job == null ? List.<UUID>of() : job.inputs()) {
             if (!exists(job.tenant(), input, job.kind())) {
                 return Optional.of(input);
@@ -392,7 +395,7 @@ final class ActiveScheduler {
             return Optional.empty();
         }
         if (job.redaction() == null) {
-            ledger.changeNowStoreLater(state -> state.committing(commit));
+            stateStore.changeNowStoreLater(state -> state.committing(commit));
             redactions.replaced(job.inputs(), job.output());
             if (assigned.containsKey(job.id()) && assigned.get(job.id()).merge.dropsDuplicates()) {
                 merges.deduplication().rewritten(block, job.worker());
@@ -407,7 +410,7 @@ final class ActiveScheduler {
             return Optional.of(commit);
         }
         long found = traces(job) - (block == null ? 0 : block.totalObjects());
-        ledger.change(
+        stateStore.change(
                 state ->
                         state.committing(commit)
                                 .with(job.redaction(), r -> r.withFound(Math.max(1, found))));
@@ -427,14 +430,14 @@ final class ActiveScheduler {
     /** Ends a job that has written nothing. */
     private void unchanged(RunningJob job, long found) throws IOException {
         if (found == 0 || job.redaction() == null) {
-            ledger.changeNowStoreLater(state -> state.without(job));
+            stateStore.changeNowStoreLater(state -> state.without(job));
         } else {
-            ledger.change(
+            stateStore.change(
                     state ->
                             state.without(job)
                                     .with(job.redaction(), r -> withFound(r, job, found)));
         }
-        if (ledger.state().openRedactions().stream()
+        if (stateStore.state().openRedactions().stream()
                 .anyMatch(r -> r.dryRun() && r.id().equals(job.redaction()))) {
             context.metrics().redacted(job.tenant(), true, found);
         }
@@ -450,7 +453,7 @@ final class ActiveScheduler {
 
     /** Ends a merge that was refused. Its other inputs are planned again without back-off. */
     private void keepApart(RunningJob job, List<UUID> blocks, String reason) throws IOException {
-        ledger.change(state -> state.without(job));
+        stateStore.change(state -> state.without(job));
         merges.keepApart(blocks);
         ended(job, true, "not compacted: " + reason);
         LOG.info(
@@ -470,7 +473,7 @@ final class ActiveScheduler {
         try {
             if (committer.finish(commit)) {
                 ended(commit.job(), true, outcome(commit.block()));
-                ledger.flushIfCheap();
+                stateStore.flushIfCheap();
                 merges.changed(); // the new block was busy until now
             }
         } catch (IOException e) {
@@ -490,7 +493,7 @@ final class ActiveScheduler {
     }
 
     private void giveBack(RunningJob job) throws IOException {
-        ledger.change(state -> state.without(job));
+        stateStore.change(state -> state.without(job));
         context.metrics().retried(job);
         heartbeatNanos.remove(job.id());
         merges.changed();
@@ -505,10 +508,10 @@ final class ActiveScheduler {
         Instant now = context.clocks().now();
         List<BlockFailure> failures = new ArrayList<>();
         for (UUID block : blamed) {
-            BlockFailure before = ledger.state().failure(block).orElse(null);
+            BlockFailure before = stateStore.state().failure(block).orElse(null);
             failures.add(BlockFailure.after(before, job.tenant(), block, now, reason));
         }
-        ledger.change(state -> state.without(job).with(failures));
+        stateStore.change(state -> state.without(job).with(failures));
         ended(job, false, reason);
         if (job.kind() == JobKind.RETENTION) {
             context.metrics().retentionErrors.increment();
@@ -542,16 +545,16 @@ final class ActiveScheduler {
 
     /** Gives up the jobs of dead workers, and retries unfinished commits. */
     void maintain() throws IOException {
-        if (ledger.state().retention().since() == null) {
+        if (stateStore.state().retention().since() == null) {
             spareBlocksBefore(context.clocks().now());
         }
         giveUpLostJobs();
-        ledger.state().commits().forEach(this::finish);
+        stateStore.state().commits().forEach(this::finish);
         Instant now = context.clocks().now();
-        if (ledger.state().failures().stream().anyMatch(f -> f.isForgotten(now))) {
-            ledger.change(state -> state.withoutFailures(f -> f.isForgotten(now)));
+        if (stateStore.state().failures().stream().anyMatch(f -> f.isForgotten(now))) {
+            stateStore.change(state -> state.withoutFailures(f -> f.isForgotten(now)));
         }
-        context.metrics().watch(ledger.state(), context.blocks().tenants(), now);
+        context.metrics().watch(stateStore.state(), context.blocks().tenants(), now);
         for (TenantId tenant : context.blocks().tenants()) {
             context.metrics().unmerged(tenant, merges.unmergedAge(tenant));
         }
@@ -559,16 +562,16 @@ final class ActiveScheduler {
 
     /** Exempts the blocks that end before a time from the default retention. */
     void spareBlocksBefore(Instant time) throws IOException {
-        Instant before = ledger.state().retention().since();
+        Instant before = stateStore.state().retention().since();
         if (before == null || time.isAfter(before)) {
-            ledger.change(state -> state.with(state.retention().withSince(time)));
+            stateStore.change(state -> state.with(state.retention().withSince(time)));
         }
     }
 
     /** Advances the open redactions. */
     void redact() throws IOException {
-        if (!ledger.state().openRedactions().isEmpty()) {
-            ledger.flush(); // they wait for the blocks of finished commits
+        if (!stateStore.state().openRedactions().isEmpty()) {
+            stateStore.flush(); // they wait for the blocks of finished commits
         }
         redactions.maintain();
     }
@@ -595,7 +598,7 @@ final class ActiveScheduler {
 
     /** The text of the status page. */
     String status() {
-        return SchedulerStatusPage.of(context, ledger.state(), finished, expired, holds)
+        return SchedulerStatusPage.of(context, stateStore.state(), finished, expired, holds)
                 + "\nIndexes\n"
                 + indexes.status()
                 + "\n";
@@ -604,7 +607,7 @@ final class ActiveScheduler {
     private void giveUpLostJobs() throws IOException {
         synchronized (jobLock) {
             Instant oldest = context.clocks().now().minus(context.settings().deadJobTimeout());
-            for (RunningJob job : ledger.state().jobs()) {
+            for (RunningJob job : stateStore.state().jobs()) {
                 if (context.clocks()
                         .hasPassed(SILENCE, heartbeatNanos.getOrDefault(job.id(), since))) {
                     fail(

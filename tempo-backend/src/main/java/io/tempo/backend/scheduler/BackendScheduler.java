@@ -183,7 +183,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
                     takeOver(lease.get());
                 }
             } else {
-                now.ledger().renew();
+                now.stateStore().renew();
             }
         } catch (LeaseLostException e) {
             active = null;
@@ -222,8 +222,8 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
 
         now.maintain();
         if (context.settings().monolithic()) {
-            local.register(state, now.ledger().document());
-            local.dropObsolete(state, now.ledger().document());
+            local.register(state, now.stateStore().document());
+            local.dropObsolete(state, now.stateStore().document());
         }
         if (isTempoAtWork(now)) {
             now.setReady(false);
@@ -319,7 +319,8 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     public boolean hasUrgentWork() {
         ActiveScheduler now = active;
         return now != null
-                && now.ledger().state().openRedactions().stream().anyMatch(r -> r.hidden() == null);
+                && now.stateStore().state().openRedactions().stream()
+                        .anyMatch(r -> r.hidden() == null);
     }
 
     @Override
@@ -366,7 +367,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
             if (now == null) {
                 shared.update(change);
             } else {
-                now.ledger().changeDocument(change);
+                now.stateStore().changeDocument(change);
             }
         }
     }
@@ -410,7 +411,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         ActiveScheduler last = active;
         active = null;
         if (last != null) {
-            last.ledger().close();
+            last.stateStore().close();
         }
     }
 

@@ -23,26 +23,27 @@ import java.util.UUID;
 /**
  * Replaces the inputs of a job: publishes the new block, then marks the inputs as compacted.
  *
- * <p>A commit stays in the ledger, and its blocks stay busy, until all steps are done. Every step
- * can be repeated after a failure or a crash. Commits share no blocks, so they run side by side.
+ * <p>A commit stays in the state store, and its blocks stay busy, until all steps are done. Every
+ * step can be repeated after a failure or a crash. Commits share no blocks, so they run side by
+ * side.
  */
 final class Committer {
 
     private static final Logger LOG = LoggerFactory.getLogger(Committer.class);
 
-    private final SchedulerStateStore ledger;
+    private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
     private final BlockMarker marker;
 
-    /** The jobs of the ledger's commits that a thread is finishing, or has finished. */
+    /** The jobs of the state store's commits that a thread is finishing, or has finished. */
     private final Set<UUID> taken = new HashSet<>();
 
-    Committer(SchedulerStateStore ledger, SchedulerContext context, ExpiredBlocks expired) {
-        this.ledger = ledger;
+    Committer(SchedulerStateStore stateStore, SchedulerContext context, ExpiredBlocks expired) {
+        this.stateStore = stateStore;
         this.context = context;
         this.expired = expired;
-        this.marker = new BlockMarker(ledger, context, expired);
+        this.marker = new BlockMarker(stateStore, context, expired);
     }
 
     /**
@@ -53,13 +54,13 @@ final class Committer {
      */
     boolean finish(Commit commit) throws IOException {
         UUID job = commit.job().id();
-        ledger.flushUnless(stored -> stored.hasCommit(job));
+        stateStore.flushUnless(stored -> stored.hasCommit(job));
         if (!take(job)) {
             return false;
         }
         try {
             if (isOutputMissing(commit)) {
-                ledger.change(state -> state.without(commit));
+                stateStore.change(state -> state.without(commit));
                 LOG.warn(
                         "giving up job {}: its new block {} is missing",
                         job,
@@ -82,7 +83,7 @@ final class Committer {
     }
 
     private synchronized boolean take(UUID job) {
-        SchedulerState current = ledger.state();
+        SchedulerState current = stateStore.state();
         taken.removeIf(id -> !current.hasCommit(id));
         return current.hasCommit(job) && taken.add(job);
     }
@@ -96,7 +97,7 @@ final class Committer {
         List<BlockMeta> added = List.of();
         if (commit.block() != null) {
             Optional<ExpiredBlocks.Expiry> expiry = expiry(job);
-            ledger.check();
+            stateStore.check();
             if (expiry.isPresent()) {
                 expired.publish(job.tenant(), commit.block(), expiry.get());
             } else {
@@ -108,7 +109,7 @@ final class Committer {
         marker.replace(job.tenant(), job.inputs(), successor, added);
         // Until that is stored the next lease holder would repeat these steps, so the new block
         // must stay busy.
-        ledger.changeLater(state -> state.without(commit));
+        stateStore.changeLater(state -> state.without(commit));
     }
 
     /** A redaction rewrites expired blocks, too. The new block is then expired in the same way. */

@@ -14,14 +14,17 @@ import java.util.UUID;
 
 /** Tells the index scheduler which blocks are not worth indexing yet. Thread-safe. */
 record CompactionOutlook(
-        SchedulerStateStore ledger, SchedulerContext context, MergeQueue merges, JobLock jobLock)
+        SchedulerStateStore stateStore,
+        SchedulerContext context,
+        MergeQueue merges,
+        JobLock jobLock)
         implements Compaction {
 
     @Override
     public Set<UUID> changing(TenantId tenant) {
         synchronized (jobLock) {
-            Set<UUID> changing = new HashSet<>(ledger.state().busy());
-            changing.addAll(merges.mergeable(tenant, ledger.state()));
+            Set<UUID> changing = new HashSet<>(stateStore.state().busy());
+            changing.addAll(merges.mergeable(tenant, stateStore.state()));
             return changing;
         }
     }

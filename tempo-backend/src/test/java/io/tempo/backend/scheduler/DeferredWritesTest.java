@@ -69,7 +69,7 @@ class DeferredWritesTest {
             for (int i = 0; i < MERGES; i++) {
                 Thread worker = Thread.ofPlatform().start(new FutureTask<>(server::work));
                 workers.add(worker);
-                Eventually.until("its commit waits", () -> isInLedger(worker));
+                Eventually.until("its commit waits", () -> isStored(worker));
             }
             assertThat(world.live()).as("before the commits are stored").hasSize(2 * MERGES);
         } finally {
@@ -82,7 +82,7 @@ class DeferredWritesTest {
         assertThat(world.live()).hasSize(MERGES);
     }
 
-    private static boolean isInLedger(Thread worker) {
+    private static boolean isStored(Thread worker) {
         return Arrays.stream(worker.getStackTrace())
                 .anyMatch(frame -> frame.getMethodName().equals("flushUnless"));
     }

@@ -93,18 +93,18 @@ class IndexingTest {
     }
 
     @Test
-    void oldBlocksGetIndexesAndOneFileForEachDayWithoutWritesOfTheLedger() throws IOException {
+    void oldBlocksGetIndexesAndOneFileForEachDayWithoutWritesOfTheState() throws IOException {
         List<BlockMeta> first = day(4, 3);
         List<BlockMeta> second = day(3, 2);
         BlockMeta alone = day(2, 1).getFirst();
         server.turn();
-        AtomicInteger ledgerWrites = new AtomicInteger();
+        AtomicInteger stateWrites = new AtomicInteger();
         world.objects.failWhen(
-                (_, key) -> ledgerWrites.addAndGet(key.equals(BackendScheduler.STATE) ? 1 : 0));
+                (_, key) -> stateWrites.addAndGet(key.equals(BackendScheduler.STATE) ? 1 : 0));
 
         assertThat(server.indexAll()).hasSize(5);
 
-        assertThat(ledgerWrites).hasValue(0);
+        assertThat(stateWrites).hasValue(0);
         assertThat(published()).isEqualTo(stored());
         assertThat(published().hasBlockIndex(alone.blockId())).isTrue();
         assertThat(published().dayFiles())

@@ -34,7 +34,7 @@ final class JobResources implements JobControl, ReadThrottle, AutoCloseable {
     private final CpuSlots processors;
     private final Reservation memory;
 
-    private MemoryCategory purpose = MemoryCategory.FETCH;
+    private MemoryCategory category = MemoryCategory.FETCH;
     private long reservedBytes;
     private long answerBytes;
     private long keptBytes;
@@ -49,7 +49,7 @@ final class JobResources implements JobControl, ReadThrottle, AutoCloseable {
         this.control = control;
         this.query = query;
         this.processors = processors;
-        this.memory = query.reserve(purpose, control.sequence());
+        this.memory = query.reserve(category, control.sequence());
     }
 
     /** Says that the job has lost its memory before; see {@link Reservation#markRestarted}. */
@@ -63,7 +63,7 @@ final class JobResources implements JobControl, ReadThrottle, AutoCloseable {
      * @param columnBytes reserved at once; more follows if the job decodes more
      */
     void begin(MemoryCategory step, long columnBytes) {
-        purpose = step;
+        category = step;
         expectedBytes = columnBytes;
         // Lookups are short, so they leave it to the operating system to share the processors.
         needsProcessor = step != MemoryCategory.LOOKUP;
@@ -140,7 +140,7 @@ final class JobResources implements JobControl, ReadThrottle, AutoCloseable {
 
     private void reserve(long bytes) {
         long rounded = (bytes / STEP_BYTES + 1) * STEP_BYTES;
-        memory.awaitSet(purpose, rounded, this::releaseProcessor, control::isCancelled);
+        memory.awaitSet(category, rounded, this::releaseProcessor, control::isCancelled);
         reservedBytes = rounded;
     }
 

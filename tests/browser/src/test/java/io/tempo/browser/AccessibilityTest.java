@@ -24,14 +24,14 @@ class AccessibilityTest {
         "?p=live, .found",
         "?p=status, .state ~ .config pre"
     })
-    void isForEverybody(String view, String awaited, Browser browser, RunningTempo tempo) {
+    void pageIsAccessible(String view, String awaited, Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/" + view));
         browser.see(awaited, "");
         check(browser);
     }
 
     @Test
-    void aTraceAndTheDetailsOfASpanAre(Browser browser, RunningTempo tempo) {
+    void traceAndSpanDetailsAreAccessible(Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/?" + ERRORS));
         browser.click(".found b", "POST /checkout");
         browser.click(".row .operation", "POST /v2/charges");
@@ -41,7 +41,7 @@ class AccessibilityTest {
     }
 
     @Test
-    void theComparisonOfTwoTracesIs(Browser browser, RunningTempo tempo) {
+    void traceComparisonIsAccessible(Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/?" + ERRORS));
         browser.click(".found b", "POST /checkout");
         browser.click(".actions a", "Compare");

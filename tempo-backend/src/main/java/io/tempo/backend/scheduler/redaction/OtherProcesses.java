@@ -32,7 +32,7 @@ public final class OtherProcesses {
     /** Long enough for a crashed process to restart and replay its write-ahead log. */
     static final Duration SILENCE = Duration.ofMinutes(5);
 
-    private final SchedulerStateStore ledger;
+    private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
 
     /** The entries of processes that a redaction waits for, and since when they are unchanged. */
@@ -43,8 +43,8 @@ public final class OtherProcesses {
 
     private record Seen(JsonNode entry, long sinceNanos) {}
 
-    public OtherProcesses(SchedulerStateStore ledger, SchedulerContext context) {
-        this.ledger = ledger;
+    public OtherProcesses(SchedulerStateStore stateStore, SchedulerContext context) {
+        this.stateStore = stateStore;
         this.context = context;
     }
 
@@ -63,7 +63,7 @@ public final class OtherProcesses {
     Optional<String> await(Redaction redaction, Predicate<Report> reached, String step)
             throws IOException {
         Optional<String> obstacle = Optional.empty();
-        JsonNode processes = ledger.document().path(LocalRedactions.KEY);
+        JsonNode processes = stateStore.document().path(LocalRedactions.KEY);
         ProcessNames names = ProcessNames.of(context);
         Set<String> all = new LinkedHashSet<>(names.members());
         all.removeAll(givenUp);
@@ -98,7 +98,7 @@ public final class OtherProcesses {
         String warning =
                 "process %s did not answer, so its disk was not covered; if it starts again with that disk, repeat the redaction"
                         .formatted(name);
-        ledger.changeDocument(
+        stateStore.changeDocument(
                 document -> {
                     document.withObjectProperty(LocalRedactions.KEY).remove(name);
                     Redactions.write(

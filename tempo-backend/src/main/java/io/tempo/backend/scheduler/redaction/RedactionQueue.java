@@ -35,7 +35,7 @@ public final class RedactionQueue implements OpenRedactions {
     private static final Logger LOG = LoggerFactory.getLogger(RedactionQueue.class);
 
     private final RedactionRun.Parts parts;
-    private final SchedulerStateStore ledger;
+    private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
     private final RedactionSelectors selectors;
     private final Map<UUID, RedactionRun> runs = new ConcurrentHashMap<>();
@@ -45,7 +45,7 @@ public final class RedactionQueue implements OpenRedactions {
 
     public RedactionQueue(RedactionRun.Parts parts) {
         this.parts = parts;
-        this.ledger = parts.ledger();
+        this.stateStore = parts.stateStore();
         this.context = parts.context();
         this.selectors = new RedactionSelectors(context.store().objects());
     }
@@ -56,7 +56,7 @@ public final class RedactionQueue implements OpenRedactions {
      * @param excluded blocks that cannot be in a job now
      */
     public Step next(Set<UUID> excluded) throws IOException {
-        for (Redaction redaction : ledger.state().openRedactions()) {
+        for (Redaction redaction : stateStore.state().openRedactions()) {
             RedactionRun run = runs.get(redaction.id());
             BlockMeta block = run == null ? null : run.nextBlock(redaction, excluded).orElse(null);
             if (block != null) {
@@ -100,7 +100,7 @@ public final class RedactionQueue implements OpenRedactions {
     }
 
     private Stream<Redaction> removals(TenantId tenant) {
-        return ledger.state().openRedactions().stream()
+        return stateStore.state().openRedactions().stream()
                 .filter(redaction -> redaction.tenant().equals(tenant) && !redaction.dryRun());
     }
 
@@ -110,7 +110,7 @@ public final class RedactionQueue implements OpenRedactions {
      * @throws IOException if the scheduler's state cannot be written
      */
     public void maintain() throws IOException {
-        List<Redaction> open = ledger.state().openRedactions();
+        List<Redaction> open = stateStore.state().openRedactions();
         runs.keySet().retainAll(open.stream().map(Redaction::id).toList());
         parts.local().retain(open);
         if (open.isEmpty()) {
@@ -129,7 +129,7 @@ public final class RedactionQueue implements OpenRedactions {
 
     /** Shows in all open redactions why none of them advances. */
     public void showObstacle(String obstacle) throws IOException {
-        for (Redaction redaction : ledger.state().openRedactions()) {
+        for (Redaction redaction : stateStore.state().openRedactions()) {
             showObstacle(redaction, obstacle);
         }
     }
@@ -193,6 +193,6 @@ public final class RedactionQueue implements OpenRedactions {
     }
 
     private void change(Redaction redaction, UnaryOperator<Redaction> change) throws IOException {
-        ledger.change(state -> state.with(redaction.id(), change));
+        stateStore.change(state -> state.with(redaction.id(), change));
     }
 }

@@ -55,7 +55,7 @@ public final class RedactionRun {
     private static final Logger LOG = LoggerFactory.getLogger(RedactionRun.class);
 
     private final Parts parts;
-    private final SchedulerStateStore ledger;
+    private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
     private final UUID id;
     private final TenantId tenant;
@@ -81,7 +81,7 @@ public final class RedactionRun {
      * @param jobLock held while jobs begin and end
      */
     public record Parts(
-            SchedulerStateStore ledger,
+            SchedulerStateStore stateStore,
             SchedulerContext context,
             ExpiredBlocks expired,
             BlockDeleter deleter,
@@ -93,7 +93,7 @@ public final class RedactionRun {
 
     public RedactionRun(Parts parts, Redaction redaction, TraceSelector traces) {
         this.parts = parts;
-        this.ledger = parts.ledger();
+        this.stateStore = parts.stateStore();
         this.context = parts.context();
         this.id = redaction.id();
         this.tenant = redaction.tenant();
@@ -224,8 +224,8 @@ public final class RedactionRun {
         synchronized (parts.jobLock()) {
             // A job that has ended since the redaction was read may have found more.
             if (!unexamined().isEmpty()
-                    || ledger.state().hasWorkOf(id)
-                    || !ledger.state().redactions().contains(redaction)) {
+                    || stateStore.state().hasWorkOf(id)
+                    || !stateStore.state().redactions().contains(redaction)) {
                 return false;
             }
             if (redaction.dryRun()) {
@@ -247,7 +247,7 @@ public final class RedactionRun {
     }
 
     private Optional<String> failedBlock() {
-        return ledger.state().failures().stream()
+        return stateStore.state().failures().stream()
                 .filter(failure -> failure.tenant().equals(tenant))
                 .filter(failure -> failure.setsAside(context.clocks().now()))
                 .filter(failure -> !clean.contains(failure.block()))
@@ -336,6 +336,6 @@ public final class RedactionRun {
     }
 
     private void change(UnaryOperator<Redaction> change) throws IOException {
-        ledger.change(state -> state.with(id, change));
+        stateStore.change(state -> state.with(id, change));
     }
 }

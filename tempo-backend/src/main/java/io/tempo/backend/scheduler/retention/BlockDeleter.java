@@ -36,13 +36,13 @@ public final class BlockDeleter {
 
     private record SeenMark(String tenant, Instant marked, long seenNanos) {}
 
-    private final SchedulerStateStore ledger;
+    private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
 
     public BlockDeleter(
-            SchedulerStateStore ledger, SchedulerContext context, ExpiredBlocks expired) {
-        this.ledger = ledger;
+            SchedulerStateStore stateStore, SchedulerContext context, ExpiredBlocks expired) {
+        this.stateStore = stateStore;
         this.context = context;
         this.expired = expired;
     }
@@ -138,7 +138,9 @@ public final class BlockDeleter {
             // The inputs of a merge are neighbours in time, and share the check of their successor.
             for (List<BlockMeta> some :
                     Lists.partition(RetentionPlan.oldestFirst(free), BATCH_BLOCKS)) {
-                bytes += new DeletionBatch(ledger, context, expired, tenant, failed).delete(some);
+                bytes +=
+                        new DeletionBatch(stateStore, context, expired, tenant, failed)
+                                .delete(some);
             }
         }
         blocks.forEach(block -> markedInFuture.remove(block.blockId()));
@@ -156,7 +158,7 @@ public final class BlockDeleter {
         if (received.isEmpty()) {
             return;
         }
-        ledger.check();
+        stateStore.check();
         try {
             new DeletedBlocks(context.store().objects())
                     .add(tenant, received, context.clocks().now());

@@ -20,14 +20,14 @@ import java.util.stream.Stream;
 /** Marks blocks as compacted, in the store and in this process's block list. */
 public final class BlockMarker {
 
-    private final SchedulerStateStore ledger;
+    private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
     private final Successors successors;
 
     public BlockMarker(
-            SchedulerStateStore ledger, SchedulerContext context, ExpiredBlocks expired) {
-        this.ledger = ledger;
+            SchedulerStateStore stateStore, SchedulerContext context, ExpiredBlocks expired) {
+        this.stateStore = stateStore;
         this.context = context;
         this.expired = expired;
         this.successors = new Successors(context);
@@ -47,7 +47,7 @@ public final class BlockMarker {
             List<BlockMeta> added)
             throws IOException {
         for (UUID block : blocks) {
-            ledger.check();
+            stateStore.check();
             if (successor.isPresent()) {
                 successors.link(tenant, block, successor.get());
             } else {

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  */
 final class DeletionBatch {
 
-    private final SchedulerStateStore ledger;
+    private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
     private final TenantId tenant;
@@ -56,13 +56,13 @@ final class DeletionBatch {
     }
 
     DeletionBatch(
-            SchedulerStateStore ledger,
+            SchedulerStateStore stateStore,
             SchedulerContext context,
             ExpiredBlocks expired,
             TenantId tenant,
             FailedBlocks failed) {
         this.failed = failed;
-        this.ledger = ledger;
+        this.stateStore = stateStore;
         this.context = context;
         this.expired = expired;
         this.tenant = tenant;
@@ -79,16 +79,16 @@ final class DeletionBatch {
     long delete(List<BlockMeta> blocks) throws IOException {
         forEach(blocks, BlockMeta::blockId, this::examine);
         keepThoseWithoutSafeSuccessor();
-        folders.keySet().removeAll(ledger.state().busy());
+        folders.keySet().removeAll(stateStore.state().busy());
         if (folders.isEmpty()) {
             return 0;
         }
-        ledger.check();
+        stateStore.check();
         // Without these markers, nothing makes a partly deleted block live again.
         forEach(List.copyOf(folders.values()), Folder::id, this::unlinkPredecessors);
         deleteObjects(folder -> folder.successor.stream().map(_ -> key(folder, Successors.MARKER)));
         forEach(List.copyOf(folders.values()), Folder::id, this::removeExpiry);
-        ledger.check();
+        stateStore.check();
         deleteObjects(folder -> folder.keys().filter(DeletionBatch::isContent));
         // The meta goes last, so a block whose deletion fails stays listed and is tried again.
         deleteObjects(folder -> Stream.of(key(folder, BlockStore.COMPACTED_META)));
@@ -107,7 +107,7 @@ final class DeletionBatch {
         UUID id = block.blockId();
         List<ObjectInfo> objects = store.objects().list(BlockStore.key(tenant, id, ""));
         Folder listed = new Folder(block, Optional.empty(), objects);
-        if (!listed.has(BlockStore.META) && !ledger.state().busy().contains(id)) {
+        if (!listed.has(BlockStore.META) && !stateStore.state().busy().contains(id)) {
             folders.put(id, new Folder(block, store.successor(tenant, id), objects));
         }
     }

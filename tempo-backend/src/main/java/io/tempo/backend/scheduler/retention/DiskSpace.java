@@ -40,7 +40,7 @@ public final class DiskSpace {
     /** If no block can be deleted, not all of them must expire in the attempt. */
     private static final int MAX_FAILURES = 8;
 
-    private final SchedulerStateStore ledger;
+    private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
     private final BlockDeleter deleter;
@@ -50,11 +50,12 @@ public final class DiskSpace {
     /** Free bytes that end a pause: some file systems free the space of a file with a delay. */
     private long resumeAtBytes;
 
-    public DiskSpace(SchedulerStateStore ledger, SchedulerContext context, ExpiredBlocks expired) {
-        this.ledger = ledger;
+    public DiskSpace(
+            SchedulerStateStore stateStore, SchedulerContext context, ExpiredBlocks expired) {
+        this.stateStore = stateStore;
         this.context = context;
         this.expired = expired;
-        this.deleter = new BlockDeleter(ledger, context, expired);
+        this.deleter = new BlockDeleter(stateStore, context, expired);
     }
 
     /** Whether a block of this size fits without making the disk nearly full. */
@@ -98,7 +99,7 @@ public final class DiskSpace {
                 List<BlockMeta> blocks = new ArrayList<>();
                 deleter.obsolete(tenant, failed).forEach(block -> blocks.add(block.meta()));
                 for (Expired block : expired.of(tenant, context.blocks().blocks(tenant), failed)) {
-                    if (!ledger.state().retention().isHeld(block.expiry().hold())) {
+                    if (!stateStore.state().retention().isHeld(block.expiry().hold())) {
                         blocks.add(block.meta());
                     }
                 }

@@ -47,7 +47,7 @@ public final class ExpiredBlocks {
 
     private static final Logger LOG = LoggerFactory.getLogger(ExpiredBlocks.class);
 
-    private final SchedulerStateStore ledger;
+    private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
     private final BlockStore store;
     private final JobLock jobLock;
@@ -80,8 +80,9 @@ public final class ExpiredBlocks {
     }
 
     /** Has read no marker yet. */
-    public ExpiredBlocks(SchedulerStateStore ledger, SchedulerContext context, JobLock jobLock) {
-        this.ledger = ledger;
+    public ExpiredBlocks(
+            SchedulerStateStore stateStore, SchedulerContext context, JobLock jobLock) {
+        this.stateStore = stateStore;
         this.context = context;
         this.store = context.store();
         this.jobLock = jobLock;
@@ -182,10 +183,10 @@ public final class ExpiredBlocks {
     boolean expire(TenantId tenant, BlockMeta block, Expiry expiry) throws IOException {
         UUID id = block.blockId();
         synchronized (jobLock) {
-            if (ledger.state().busy().contains(id) || !store.has(tenant, id, BlockStore.META)) {
+            if (stateStore.state().busy().contains(id) || !store.has(tenant, id, BlockStore.META)) {
                 return false;
             }
-            ledger.check();
+            stateStore.check();
             write(tenant, id, expiry);
             store.markCompacted(tenant, id);
             listAsExpired(tenant, block, expiry);
@@ -218,9 +219,9 @@ public final class ExpiredBlocks {
                         read(tenant, id).equals(Optional.of(Expiry.STRANDED))
                                 && store.hasMeta(tenant, id);
                 if (!isAdopted
-                        && !ledger.state().busy().contains(id)
+                        && !stateStore.state().busy().contains(id)
                         && !store.has(tenant, id, BlockStore.META)) {
-                    ledger.check();
+                    stateStore.check();
                     publish(tenant, block, Expiry.STRANDED);
                     LOG.warn(
                             "block {} of tenant {} will be live again: {}",
@@ -242,10 +243,10 @@ public final class ExpiredBlocks {
     boolean restore(TenantId tenant, BlockMeta block) throws IOException {
         UUID id = block.blockId();
         synchronized (jobLock) {
-            if (ledger.state().busy().contains(id) || read(tenant, id).isEmpty()) {
+            if (stateStore.state().busy().contains(id) || read(tenant, id).isEmpty()) {
                 return false;
             }
-            ledger.check();
+            stateStore.check();
             // A life-cycle rule may be deleting the block, and would spare its new meta.
             store.objects().put(BlockStore.key(tenant, id, BlockStore.RESTORED), new byte[0]);
             try {

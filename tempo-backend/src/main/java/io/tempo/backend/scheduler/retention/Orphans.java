@@ -25,7 +25,7 @@ final class Orphans {
     private static final Logger LOG = LoggerFactory.getLogger(Orphans.class);
     private static final Duration AGE = Duration.ofDays(1);
 
-    private final SchedulerStateStore ledger;
+    private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
 
     /**
@@ -34,16 +34,16 @@ final class Orphans {
      */
     private final Map<TenantId, Set<UUID>> found = new HashMap<>();
 
-    Orphans(SchedulerStateStore ledger, SchedulerContext context) {
-        this.ledger = ledger;
+    Orphans(SchedulerStateStore stateStore, SchedulerContext context) {
+        this.stateStore = stateStore;
         this.context = context;
     }
 
     void delete(TenantId tenant, FailedBlocks failed) throws IOException {
         BlockStore store = context.store();
         Set<UUID> now = store.remains(tenant, context.clocks().now().minus(AGE));
-        now.removeAll(ledger.state().busy());
-        for (Redaction redaction : ledger.state().openRedactions()) {
+        now.removeAll(stateStore.state().busy());
+        for (Redaction redaction : stateStore.state().openRedactions()) {
             now.remove(redaction.id());
             redaction.lists().forEach(now::remove);
         }
@@ -55,7 +55,7 @@ final class Orphans {
         }
         for (UUID block : now) {
             if (before.contains(block)) {
-                ledger.check();
+                stateStore.check();
                 failed.attempt(block, () -> deleteIfUnfinished(tenant, block));
             }
         }

@@ -40,7 +40,7 @@ public final class Retention {
 
     private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
 
-    private final SchedulerStateStore ledger;
+    private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
     private final ExpiredBlocks expired;
 
@@ -57,20 +57,20 @@ public final class Retention {
     private long deletedAt;
 
     public Retention(
-            SchedulerStateStore ledger,
+            SchedulerStateStore stateStore,
             SchedulerContext context,
             ExpiredBlocks expired,
             RetentionHolds holds,
             OpenRedactions redactions) {
-        this.ledger = ledger;
+        this.stateStore = stateStore;
         this.context = context;
         this.expired = expired;
 
         this.holds = holds;
         this.redactions = redactions;
-        this.marker = new BlockMarker(ledger, context, expired);
-        this.deleter = new BlockDeleter(ledger, context, expired);
-        this.orphans = new Orphans(ledger, context);
+        this.marker = new BlockMarker(stateStore, context, expired);
+        this.deleter = new BlockDeleter(stateStore, context, expired);
+        this.orphans = new Orphans(stateStore, context);
     }
 
     /**
@@ -94,7 +94,7 @@ public final class Retention {
                         tenants,
                         context.sizes(),
                         context.settings().maxBytes(),
-                        ledger.state().retention().since(),
+                        stateStore.state().retention().since(),
                         now,
                         steady);
         holds.begin(tenants, plan, now, steady, deletionIsDue);
@@ -103,7 +103,7 @@ public final class Retention {
             if (unreadable.contains(tenant.id())) {
                 continue;
             }
-            ledger.check();
+            stateStore.check();
             try {
                 apply(tenant, plan, deletes);
             } catch (IOException e) {
@@ -186,7 +186,7 @@ public final class Retention {
             // A stranded block expires afterwards if it must, with the usual delays.
             if ((block.isStranded() || plan.keeps(block.meta()))
                     && redactions.allowsRestoring(tenant.id(), block.meta().blockId())) {
-                ledger.check();
+                stateStore.check();
                 tenant.failed()
                         .attempt(
                                 block.meta().blockId(),
@@ -218,7 +218,7 @@ public final class Retention {
      * before it had recorded a flush uploads the block again, possibly after it was merged.
      */
     private void markReplaced(TenantId tenant, FailedBlocks failed) throws IOException {
-        Set<UUID> busy = ledger.state().busy();
+        Set<UUID> busy = stateStore.state().busy();
         TenantBlocks blocks = context.blocks().blocks(tenant);
         for (BlockMeta block : blocks.unmarked()) {
             UUID id = block.blockId();
@@ -228,7 +228,7 @@ public final class Retention {
                                 .filter(other -> other.replaces().contains(id))
                                 .map(BlockMeta::blockId)
                                 .findFirst();
-                ledger.check();
+                stateStore.check();
                 failed.attempt(id, () -> marker.replace(tenant, List.of(id), successor, List.of()));
             }
         }
@@ -240,7 +240,7 @@ public final class Retention {
         for (BlockMeta block : tenant.live()) {
             String reason = plan.reason(block);
             if (reason != null && !tenant.failed().holdBack(block)) {
-                ledger.check();
+                stateStore.check();
                 tenant.failed()
                         .attempt(
                                 block.blockId(),
@@ -270,7 +270,7 @@ public final class Retention {
         for (RetentionState.Cause cause : RetentionState.Cause.values()) {
             List<BlockMeta> held = new ArrayList<>();
             Duration remaining = Duration.ZERO;
-            for (RetentionState.Hold hold : ledger.state().retention().holds(tenant)) {
+            for (RetentionState.Hold hold : stateStore.state().retention().holds(tenant)) {
                 if (hold.cause() == cause) {
                     remaining = holds.remaining(hold);
                     blocks.stream()
@@ -287,7 +287,10 @@ public final class Retention {
         Instant oldest = context.clocks().now().minus(policy.blocks());
         List<BlockMeta> spared =
                 tenant.live().stream()
-                        .filter(block -> policy.isSpared(block, ledger.state().retention().since()))
+                        .filter(
+                                block ->
+                                        policy.isSpared(
+                                                block, stateStore.state().retention().since()))
                         .filter(block -> block.endTime().isBefore(oldest))
                         .toList();
         if (!spared.isEmpty() && spareLogged.add(tenant.id())) {
@@ -317,7 +320,7 @@ public final class Retention {
         for (Expired block : tenant.expired()) {
             if (!block.isStranded()
                     && !plan.keeps(block.meta())
-                    && !ledger.state().retention().isHeld(block.expiry().hold())) {
+                    && !stateStore.state().retention().isHeld(block.expiry().hold())) {
                 blocks.add(block.block());
             }
         }

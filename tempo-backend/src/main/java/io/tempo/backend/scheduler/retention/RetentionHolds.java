@@ -46,7 +46,7 @@ public final class RetentionHolds {
     /** A longer outage cannot be told from a clock that is ahead. */
     private static final Duration SHORT_OUTAGE = Duration.ofMinutes(15);
 
-    private final SchedulerStateStore ledger;
+    private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
     private final ClockWatch clock;
 
@@ -55,8 +55,8 @@ public final class RetentionHolds {
 
     private long countedAt;
 
-    public RetentionHolds(SchedulerStateStore ledger, SchedulerContext context) {
-        this.ledger = ledger;
+    public RetentionHolds(SchedulerStateStore stateStore, SchedulerContext context) {
+        this.stateStore = stateStore;
         this.context = context;
         this.clock = new ClockWatch(context.clocks());
         this.recordedAt = context.clocks().nanos();
@@ -64,7 +64,7 @@ public final class RetentionHolds {
     }
 
     private RetentionState state() {
-        return ledger.state().retention();
+        return stateStore.state().retention();
     }
 
     boolean isClockSteady() {
@@ -362,7 +362,7 @@ public final class RetentionHolds {
 
     private void store(RetentionState retention) throws IOException {
         if (!retention.equals(state())) {
-            ledger.change(state -> state.with(retention));
+            stateStore.change(state -> state.with(retention));
         }
     }
 }

@@ -1,6 +1,6 @@
 package io.tempo.core.memory;
 
-/** What a query holds memory for. Each purpose has its own limit in {@link QueryMemory}. */
+/** What a query holds memory for. Each category has its own limit in {@link QueryMemory}. */
 public enum MemoryCategory {
     /** The answer, until the client has received it. */
     ANSWER(0),

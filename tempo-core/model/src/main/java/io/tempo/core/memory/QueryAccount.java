@@ -17,7 +17,7 @@ public final class QueryAccount implements AutoCloseable {
     private final long beganNanos;
     private final AtomicLong computedNanos = new AtomicLong();
 
-    /** By purpose. Guarded by the lock of {@link #memory}. */
+    /** By category. Guarded by the lock of {@link #memory}. */
     private final long[] held = new long[MemoryCategory.values().length];
 
     private final AtomicLong bytes = new AtomicLong();
@@ -31,13 +31,13 @@ public final class QueryAccount implements AutoCloseable {
     }
 
     /** A new, empty reservation. */
-    public Reservation reserve(MemoryCategory purpose) {
-        return reserve(purpose, 0);
+    public Reservation reserve(MemoryCategory category) {
+        return reserve(category, 0);
     }
 
     /** Likewise. Of the query's reservations that wait, the lowest number is served first. */
-    public Reservation reserve(MemoryCategory purpose, long number) {
-        return new Reservation(this, number, purpose);
+    public Reservation reserve(MemoryCategory category, long number) {
+        return new Reservation(this, number, category);
     }
 
     /**
@@ -78,12 +78,12 @@ public final class QueryAccount implements AutoCloseable {
         return bytes.get();
     }
 
-    long held(MemoryCategory purpose) {
-        return held[purpose.ordinal()];
+    long held(MemoryCategory category) {
+        return held[category.ordinal()];
     }
 
-    void add(MemoryCategory purpose, long more) {
-        held[purpose.ordinal()] += more;
+    void add(MemoryCategory category, long more) {
+        held[category.ordinal()] += more;
         peakBytes.accumulateAndGet(bytes.addAndGet(more), Math::max);
     }
 

@@ -81,7 +81,7 @@ public final class QueryMemory {
     /** A job's request for another size. */
     private static final class Request {
         final Reservation job;
-        final MemoryCategory purpose;
+        final MemoryCategory category;
         final long bytes;
         final CountDownLatch decided = new CountDownLatch(1);
         boolean granted;
@@ -89,9 +89,9 @@ public final class QueryMemory {
         /** A copy, which does not change during a sort. */
         long rank;
 
-        Request(Reservation job, MemoryCategory purpose, long bytes) {
+        Request(Reservation job, MemoryCategory category, long bytes) {
             this.job = job;
-            this.purpose = purpose;
+            this.category = category;
             this.bytes = bytes;
         }
 
@@ -188,8 +188,8 @@ public final class QueryMemory {
 
     private boolean hasRoom(Reservation user, long more) {
         QueryAccount query = user.query;
-        long own = query.held(user.purpose);
-        return switch (user.purpose) {
+        long own = query.held(user.category);
+        return switch (user.category) {
             case ANSWER -> {
                 long ofHolder =
                         query.tenant.equals(TenantId.SINGLE_TENANT.value())
@@ -203,14 +203,14 @@ public final class QueryMemory {
             }
             case RESULT -> results.hasShare(more, own, RATIO);
             case FETCH, SCAN, LOOKUP ->
-                    fits(new Request(user, user.purpose, user.bytes + more), room());
+                    fits(new Request(user, user.category, user.bytes + more), room());
         };
     }
 
     synchronized void force(Reservation user, long bytes) {
         boolean shrinks = bytes < user.bytes;
-        set(user, user.purpose, bytes);
-        if (shrinks && user.purpose.isJob()) {
+        set(user, user.category, bytes);
+        if (shrinks && user.category.isJob()) {
             leader = user.equals(leader) && !user.staysLeader ? null : leader;
             rebalance();
         }
@@ -228,15 +228,15 @@ public final class QueryMemory {
         }
     }
 
-    private void set(Reservation user, MemoryCategory purpose, long bytes) {
+    private void set(Reservation user, MemoryCategory category, long bytes) {
         long more = bytes - user.bytes;
-        held[user.purpose.ordinal()] -= user.bytes;
-        user.query.add(user.purpose, -user.bytes);
-        user.purpose = purpose;
+        held[user.category.ordinal()] -= user.bytes;
+        user.query.add(user.category, -user.bytes);
+        user.category = category;
         user.bytes = bytes;
-        held[purpose.ordinal()] += bytes;
-        user.query.add(purpose, bytes);
-        switch (purpose) {
+        held[category.ordinal()] += bytes;
+        user.query.add(category, bytes);
+        switch (category) {
             case ANSWER -> {
                 answers.add(more);
                 answersByTenant.merge(user.query.tenant, more, Long::sum);
@@ -249,15 +249,15 @@ public final class QueryMemory {
 
     void awaitSet(
             Reservation job,
-            MemoryCategory purpose,
+            MemoryCategory category,
             long bytes,
             Runnable beforeWaiting,
             BooleanSupplier cancelled) {
-        if (!purpose.isJob() || bytes <= 0) {
+        if (!category.isJob() || bytes <= 0) {
             throw new IllegalArgumentException(
-                    "expected a job's purpose and size, got " + purpose + " and " + bytes);
+                    "expected a job's category and size, got " + category + " and " + bytes);
         }
-        Request request = new Request(job, purpose, bytes);
+        Request request = new Request(job, category, bytes);
         try {
             synchronized (this) {
                 waiting.add(request);
@@ -311,7 +311,7 @@ public final class QueryMemory {
         for (Request request : waiting) {
             if (request.isDecided() || request.job.query.isEnded()) {
                 request.decided.countDown();
-            } else if (!scansWait || request.purpose == MemoryCategory.LOOKUP) {
+            } else if (!scansWait || request.category == MemoryCategory.LOOKUP) {
                 scansWait |= !tryGrant(request, room) && request.job.equals(leader);
             }
         }
@@ -324,7 +324,7 @@ public final class QueryMemory {
             leader = request.job;
         }
         if (fits(request, room)) {
-            set(request.job, request.purpose, request.bytes);
+            set(request.job, request.category, request.bytes);
             request.granted = true;
             request.decided.countDown();
         } else if (request.job.equals(leader)) {
@@ -347,17 +347,17 @@ public final class QueryMemory {
         if (request.job.equals(leader)) {
             return all <= leaderRoom(room);
         }
-        MemoryCategory purpose = request.purpose;
+        MemoryCategory category = request.category;
         long others =
-                held[purpose.ordinal()] - heldBy(request.job, purpose) - heldBy(leader, purpose);
+                held[category.ordinal()] - heldBy(request.job, category) - heldBy(leader, category);
         return all <= room
-                && others + request.bytes <= room * purpose.share
-                && (purpose == MemoryCategory.LOOKUP
+                && others + request.bytes <= room * category.share
+                && (category == MemoryCategory.LOOKUP
                         || !(pool.isHeapFull() || pool.areScansThrottled()));
     }
 
-    private static long heldBy(Reservation job, MemoryCategory purpose) {
-        return job != null && job.purpose == purpose ? job.bytes : 0;
+    private static long heldBy(Reservation job, MemoryCategory category) {
+        return job != null && job.category == category ? job.bytes : 0;
     }
 
     /** Running jobs end or come to wait, so only waiting ones can block the leader for good. */

@@ -13,14 +13,14 @@ public final class Reservation implements AutoCloseable {
     final long number;
 
     // Guarded by the lock of QueryMemory.
-    MemoryCategory purpose;
+    MemoryCategory category;
     long bytes;
     boolean staysLeader;
 
-    Reservation(QueryAccount query, long number, MemoryCategory purpose) {
+    Reservation(QueryAccount query, long number, MemoryCategory category) {
         this.query = query;
         this.number = number;
-        this.purpose = purpose;
+        this.category = category;
     }
 
     /** Sets the size if there is room; never waits. A smaller size always succeeds. */
@@ -29,8 +29,8 @@ public final class Reservation implements AutoCloseable {
     }
 
     /**
-     * Sets the purpose and the size of a job's reservation, and waits until there is room. A thread
-     * must not wait while it holds another reservation of a job.
+     * Sets the category and the size of a job's reservation, and waits until there is room. A
+     * thread must not wait while it holds another reservation of a job.
      *
      * @param beforeWaiting runs if there is no room now
      * @throws MemoryRefusedException if the query was ended for lack of memory

@@ -24,9 +24,9 @@ final class MemoryPoolTest {
     private final MemoryAccount ingest = pool.account("ingest", 2000);
 
     /** A job of a new query, which must get its memory without waiting. */
-    private Reservation job(MemoryCategory purpose, long bytes) {
-        Reservation job = queries.open("t").reserve(purpose);
-        job.awaitSet(purpose, bytes, () -> {}, () -> true);
+    private Reservation job(MemoryCategory category, long bytes) {
+        Reservation job = queries.open("t").reserve(category);
+        job.awaitSet(category, bytes, () -> {}, () -> true);
         return job;
     }
 

@@ -100,7 +100,7 @@ final class Membership {
         return members.values().stream().anyMatch(seen -> seen.heartbeat.member().isOld());
     }
 
-    /** Reads all members' objects. After a failure the roster is unchanged, and ages. */
+    /** Reads all members' objects. After a failure the snapshot is unchanged, and ages. */
     void refresh() throws IOException {
         synchronized (refreshing) {
             long began = times.now();
@@ -270,7 +270,7 @@ final class Membership {
         }
     }
 
-    synchronized MembershipSnapshot roster() {
+    synchronized MembershipSnapshot snapshot() {
         List<MembershipSnapshot.Entry> entries = new ArrayList<>();
         if (self != null) {
             entries.add(

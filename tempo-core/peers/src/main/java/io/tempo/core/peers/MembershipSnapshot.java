@@ -8,8 +8,8 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * The members as one instance sees them at one moment. A query takes the roster first and the block
- * list second, and asks every member, whatever its state.
+ * The members as one instance sees them at one moment. A query takes the snapshot first and the
+ * block list second, and asks every member, whatever its state.
  *
  * @param entries ordered by name, including this instance
  * @param doubt why there may be further members, or stored blocks of former ones that the block

@@ -107,8 +107,8 @@ public final class Peer {
     }
 
     /** The members now. */
-    public MembershipSnapshot roster() {
-        return membership.roster();
+    public MembershipSnapshot membership() {
+        return membership.snapshot();
     }
 
     /** The current incarnation; empty before {@link #join}. */
@@ -299,7 +299,7 @@ public final class Peer {
     private void announce() {
         List<Member> others = others();
         Optional<Member> found =
-                roster().active().stream()
+                membership().active().stream()
                         .filter(other -> !other.equals(self))
                         .filter(other -> other.address().equals(self.address()))
                         .filter(probes::runsElsewhere)
@@ -324,7 +324,7 @@ public final class Peer {
     }
 
     private List<Member> others() {
-        return roster().entries().stream()
+        return membership().entries().stream()
                 .filter(entry -> entry.state() != MembershipSnapshot.State.SELF)
                 .map(MembershipSnapshot.Entry::member)
                 .toList();
@@ -365,8 +365,9 @@ public final class Peer {
             pingedNanos = times.now();
             probes.pingAll(self, others());
         }
-        takeovers.run(self, announced, roster(), this::remove);
-        Set<UUID> members = roster().members().stream().map(Member::id).collect(Collectors.toSet());
+        takeovers.run(self, announced, membership(), this::remove);
+        Set<UUID> members =
+                membership().members().stream().map(Member::id).collect(Collectors.toSet());
         store.retainTakeovers(members);
         if (hasLeftovers || times.hasPassed(times.removal(), sweptNanos)) {
             hasLeftovers = false;
@@ -380,7 +381,7 @@ public final class Peer {
      * Calls all of them.
      */
     public boolean areAllRunning() {
-        return self != null && roster().doubt().isEmpty() && probes.pingAll(self, others());
+        return self != null && membership().doubt().isEmpty() && probes.pingAll(self, others());
     }
 
     private void remove(Member member) throws IOException {
@@ -454,7 +455,7 @@ public final class Peer {
         List<Member> uninformed = new ArrayList<>(others());
         for (int call = 0; call < LEAVE_CALLS && !uninformed.isEmpty(); call++) {
             Set<UUID> done = inform(uninformed);
-            List<Member> active = roster().active();
+            List<Member> active = membership().active();
             uninformed.removeIf(member -> done.contains(member.id()) || !active.contains(member));
         }
         if (uninformed.isEmpty()) {

@@ -40,11 +40,11 @@ final class Takeovers {
      *
      * @param announced whether the other members know this one
      */
-    void run(Member self, boolean announced, MembershipSnapshot roster, Removal removal) {
-        failures.keySet().retainAll(roster.members().stream().map(Member::id).toList());
-        for (MembershipSnapshot.Entry entry : roster.entries()) {
+    void run(Member self, boolean announced, MembershipSnapshot snapshot, Removal removal) {
+        failures.keySet().retainAll(snapshot.members().stream().map(Member::id).toList());
+        for (MembershipSnapshot.Entry entry : snapshot.entries()) {
             Failure last = failures.get(entry.member().id());
-            if (isDue(entry, self, announced, roster)
+            if (isDue(entry, self, announced, snapshot)
                     && (last == null || times.hasPassed(last.backoff, last.atNanos))) {
                 attempt(entry.member(), last, removal);
             }
@@ -74,7 +74,7 @@ final class Takeovers {
             MembershipSnapshot.Entry entry,
             Member self,
             boolean announced,
-            MembershipSnapshot roster) {
+            MembershipSnapshot snapshot) {
         if (entry.state() == MembershipSnapshot.State.SELF
                 || entry.state() == MembershipSnapshot.State.LEAVING) {
             return false;
@@ -91,15 +91,15 @@ final class Takeovers {
         if (ended.isPresent() && (sameDisk || member.address().equals(self.address()))) {
             return true;
         }
-        Duration turn = turn(self, roster);
+        Duration turn = turn(self, snapshot);
         return ended.filter(time -> time.compareTo(turn) >= 0).isPresent()
                 || entry.silence().compareTo(times.timeout().plus(turn)) >= 0;
     }
 
     /** Members step in one after another, so that usually only one does the work. */
-    private Duration turn(Member self, MembershipSnapshot roster) {
+    private Duration turn(Member self, MembershipSnapshot snapshot) {
         long before =
-                roster.active().stream()
+                snapshot.active().stream()
                         .takeWhile(member -> !member.equals(self))
                         .filter(member -> !member.isOld() && probes.isRunning(member))
                         .count();

@@ -75,7 +75,7 @@ public final class TraceRouter implements SpanSink {
     private final class Request {
         private final TenantId tenant;
         private final SpanBatch batch;
-        private final List<Member> members = peer.roster().active();
+        private final List<Member> members = peer.membership().active();
         private final int self = peer.self().map(members::indexOf).orElse(-1);
         private final long[] keys = members.stream().mapToLong(Rendezvous::key).toArray();
         private final int[] partOfSpan;

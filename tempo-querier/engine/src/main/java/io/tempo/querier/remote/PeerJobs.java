@@ -28,12 +28,12 @@ import java.util.function.Supplier;
  * the answer partial. Thread-safe.
  */
 public final class PeerJobs implements JobRunner {
-    private final Supplier<MembershipSnapshot> roster;
+    private final Supplier<MembershipSnapshot> snapshot;
     private final PeerClient client;
     private final PartitionReader own;
 
-    public PeerJobs(Supplier<MembershipSnapshot> roster, PeerClient client, PartitionReader own) {
-        this.roster = roster;
+    public PeerJobs(Supplier<MembershipSnapshot> snapshot, PeerClient client, PartitionReader own) {
+        this.snapshot = snapshot;
         this.client = client;
         this.own = own;
     }
@@ -41,7 +41,7 @@ public final class PeerJobs implements JobRunner {
     @Override
     public JobResult run(Job job, JobControl control) {
         Member member = ((Scope.Partitions) job.scope()).peer().orElseThrow();
-        Optional<MembershipSnapshot.State> state = roster.get().state(member);
+        Optional<MembershipSnapshot.State> state = snapshot.get().state(member);
         try {
             if (state.isEmpty()) {
                 return left(member, job, control);
@@ -57,7 +57,7 @@ public final class PeerJobs implements JobRunner {
     }
 
     private JobResult failed(Member member, Job job, JobControl control, String reason) {
-        return roster.get().state(member).isEmpty()
+        return snapshot.get().state(member).isEmpty()
                 ? left(member, job, control)
                 : JobResult.empty(
                         job, control, ((Scope.Partitions) job.scope()).name() + ": " + reason);

@@ -32,7 +32,7 @@ import java.util.function.Supplier;
 public final class SpreadScans implements JobRunner {
     private static final Logger LOG = LoggerFactory.getLogger(SpreadScans.class);
 
-    private final Supplier<MembershipSnapshot> roster;
+    private final Supplier<MembershipSnapshot> snapshot;
     private final PeerClient client;
     private final JobRunner local;
     private final Counter forwarded;
@@ -43,11 +43,11 @@ public final class SpreadScans implements JobRunner {
      * @param local runs the jobs that stay here
      */
     public SpreadScans(
-            Supplier<MembershipSnapshot> roster,
+            Supplier<MembershipSnapshot> snapshot,
             PeerClient client,
             JobRunner local,
             MeterRegistry metrics) {
-        this.roster = roster;
+        this.snapshot = snapshot;
         this.client = client;
         this.local = local;
         this.forwarded =
@@ -60,7 +60,7 @@ public final class SpreadScans implements JobRunner {
     public JobResult run(Job job, JobControl control) {
         return dayFile(job)
                 .or(() -> firstBlock(job).map(BlockMeta::blockId))
-                .flatMap(id -> roster.get().otherOwner(id, this::takesScans))
+                .flatMap(id -> snapshot.get().otherOwner(id, this::takesScans))
                 .flatMap(owner -> ask(owner, job, control))
                 .orElseGet(() -> local.run(job, control));
     }

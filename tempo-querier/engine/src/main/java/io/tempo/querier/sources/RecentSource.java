@@ -19,5 +19,5 @@ public sealed interface RecentSource {
     record Partitions(Supplier<PartitionOwnership> owners) implements RecentSource {}
 
     /** In identical instances, this one included. */
-    record Peers(Supplier<MembershipSnapshot> roster) implements RecentSource {}
+    record Peers(Supplier<MembershipSnapshot> membership) implements RecentSource {}
 }

@@ -63,14 +63,14 @@ public record Sources(
         return switch (recent) {
             case RecentSource.InProcess local -> openHere(tenant, local, blocks);
             case RecentSource.Peers peers -> {
-                // The roster first: the list then has the blocks of all members that have left.
-                MembershipSnapshot roster = peers.roster().get();
+                // The snapshot first: the list then has the blocks of all members that have left.
+                MembershipSnapshot snapshot = peers.membership().get();
                 KnownBlocks known = blocks.known(tenant);
                 List<Scope.Partitions> members =
-                        roster.members().stream()
+                        snapshot.members().stream()
                                 .map(peer -> PartitionScopes.of(peer, known.blocks(), now))
                                 .toList();
-                yield new Sources(tenant, known, members, roster.doubt().stream().toList());
+                yield new Sources(tenant, known, members, snapshot.doubt().stream().toList());
             }
             case RecentSource.Partitions partitions -> {
                 KnownBlocks known = blocks.known(tenant);

@@ -99,7 +99,7 @@ class SpreadScansTest {
         server.start().join();
         var config = ConfigLoader.fromYaml("").liveStoreClient().grpcClientConfig();
         client = new PeerClient(GrpcChannels.of("test", config), patience, Duration.ZERO);
-        MembershipSnapshot roster =
+        MembershipSnapshot snapshot =
                 new MembershipSnapshot(
                         List.of(
                                 entry(
@@ -110,7 +110,7 @@ class SpreadScansTest {
                         Optional.empty());
         SpreadScans scans =
                 new SpreadScans(
-                        () -> roster, client, recording(scannedHere), new SimpleMeterRegistry());
+                        () -> snapshot, client, recording(scannedHere), new SimpleMeterRegistry());
         for (UUID block : blocks) {
             assertThat(scans.run(job(block), new PatientControl()).work().unreadable()).isEmpty();
         }
