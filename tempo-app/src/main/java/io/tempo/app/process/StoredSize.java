@@ -29,12 +29,12 @@ final class StoredSize {
         bytes = measured;
     }
 
-    Settings.Stored of(TenantId tenant) {
+    Settings.Stored of(TenantId tenant, boolean readsAll) {
         List<BlockMeta> live = blocks.blocks(tenant).live();
         long own = shell.tenants().compactionPolicy(tenant).retention().maxBytes();
         long common = shell.config().backendWorker().compaction().maxBytes();
         boolean isCommon = common > 0 && (own == 0 || common < own);
-        boolean ofAll = isCommon && shell.config().multitenancyEnabled();
+        boolean ofAll = isCommon && readsAll && shell.config().multitenancyEnabled();
         Collection<TenantId> counted = ofAll ? blocks.tenants() : List.of(tenant);
         return new Settings.Stored(
                 counted.stream()

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /** Server settings that the page needs, as JSON: links to other tools, query limits, disk space. */
@@ -23,7 +24,7 @@ public final class Settings {
 
     private final Config config;
     private final Function<TenantId, QueryLimits> limits;
-    private final Function<TenantId, Stored> stored;
+    private final BiFunction<TenantId, Boolean, Stored> stored;
 
     /**
      * The stored blocks of a tenant.
@@ -39,11 +40,12 @@ public final class Settings {
      * Settings of a server.
      *
      * @param limits a tenant's current query limits
+     * @param stored a tenant's blocks, given whether the caller may read all tenants
      */
     public Settings(
             Config config,
             Function<TenantId, QueryLimits> limits,
-            Function<TenantId, Stored> stored) {
+            BiFunction<TenantId, Boolean, Stored> stored) {
         this.stored = stored;
         this.config = config;
         this.limits = limits;
@@ -53,12 +55,8 @@ public final class Settings {
         return config.ui();
     }
 
-    /**
-     * The settings for a tenant.
-     *
-     * @param withStored whether to add the size of the blocks, which visits each of them
-     */
-    String json(TenantId tenant, boolean withStored) {
+    /** The settings for a tenant. */
+    ObjectNode json(TenantId tenant) {
         QueryLimits own = limits.apply(tenant);
         QueryFrontendConfig common = config.queryFrontend();
         ObjectNode json = JsonNodeFactory.instance.objectNode();
@@ -88,21 +86,23 @@ public final class Settings {
         if (config.auth().filter(AuthConfig::requiresTokens).isPresent()) {
             json.put("needsToken", true);
         }
-        if (withStored) {
-            Stored blocks = stored.apply(tenant);
-            ObjectNode node = json.putObject("stored");
-            node.put("bytes", blocks.bytes)
-                    .put("maxBytes", blocks.maxBytes)
-                    .put("ofAllTenants", blocks.ofAllTenants);
-            blocks.oldest.ifPresent(oldest -> node.put("oldest", oldest.toString()));
-        }
         if (config.target() == Target.ALL) {
             addDisk(json, "Recent spans", config.liveStore().wal().path());
         }
         if (config.storage().trace().backend() == StorageBackend.LOCAL) {
             addDisk(json, "Blocks", config.storage().trace().local().path());
         }
-        return json.toString();
+        return json;
+    }
+
+    /** Adds the stored blocks; those of other tenants count only if the caller may read all. */
+    void addStored(ObjectNode json, TenantId tenant, boolean readsAll) {
+        Stored blocks = stored.apply(tenant, readsAll);
+        ObjectNode node = json.putObject("stored");
+        node.put("bytes", blocks.bytes)
+                .put("maxBytes", blocks.maxBytes)
+                .put("ofAllTenants", blocks.ofAllTenants);
+        blocks.oldest.ifPresent(oldest -> node.put("oldest", oldest.toString()));
     }
 
     /** Adds the size of a folder's file system, unless the folder does not exist. */

@@ -1,5 +1,6 @@
 package io.tempo.app.ui;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpMethod;
@@ -13,6 +14,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
+import io.tempo.core.auth.Identity;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.PlainText;
@@ -126,16 +128,23 @@ public final class WebUi {
     }
 
     private HttpResponse settings(ServiceRequestContext ctx) {
-        TenantId tenant;
+        Requester requester = Requester.of(ctx);
+        ObjectNode json;
         try {
-            tenant = Requester.of(ctx).tenants().getFirst();
+            TenantId tenant = requester.tenants().getFirst();
+            json = settings.json(tenant);
+            // Only on request, since it visits each block.
+            if (ctx.queryParams().contains("stored")) {
+                boolean readsAll = requester.identity().map(Identity::hasAllTenants).orElse(true);
+                settings.addStored(json, tenant, readsAll);
+            }
         } catch (RequestException noTenant) {
             // The page asks for its settings before a tenant is chosen.
-            tenant = TenantId.SINGLE_TENANT;
+            json = settings.json(TenantId.SINGLE_TENANT);
         }
         return HttpResponse.of(
                 headers(MediaType.JSON_UTF_8, "no-cache").build(),
-                HttpData.ofUtf8(settings.json(tenant, ctx.queryParams().contains("stored"))));
+                HttpData.ofUtf8(json.toString()));
     }
 
     private HttpResponse page(String root) {
