@@ -193,7 +193,7 @@ public final class ConfigMigration {
                         && !members.isEmpty())
                 || !YamlTree.text(tree.get("memberlist.join_members")).isEmpty()
                 || !List.of("", "1").contains(factor)
-                || List.of("consul", "etcd").contains(store);
+                || List.of("consul", "etcd", "multi").contains(store);
     }
 
     private void flatLimits(YamlNode.Mapping root) {

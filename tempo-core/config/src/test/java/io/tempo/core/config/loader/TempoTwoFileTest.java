@@ -70,6 +70,7 @@ final class TempoTwoFileTest {
                     """
                     memberlist: {join_members: [a]} | -log.level=info | peers: {enabled: true}
                     ingester: {lifecycler: {ring: {replication_factor: 3}}} | -target=all | peers: {enabled: true}
+                    ingester: {lifecycler: {ring: {kvstore: {store: multi}}}} | -target=all | peers: {enabled: true}
                     target: scalable-single-binary | -log.level=info | set target: all
                     target: all | -target=querier | set target: all
                     ingestor: {} | -log.level=info | t.yaml:4:1: ingestor: unknown key
