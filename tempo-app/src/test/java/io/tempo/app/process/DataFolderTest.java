@@ -1,6 +1,7 @@
 package io.tempo.app.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.tempo.core.config.loader.ConfigLoader;
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -74,14 +76,28 @@ final class DataFolderTest {
         }
     }
 
-    @Test
-    void lostAndFoundIsSkipped() throws IOException {
-        write("a/object", 1);
-        for (String name : new String[] {"lost+found", "a/lost+found"}) {
-            Path closed = Files.createDirectory(folder.resolve(name));
+    private void closeFolders(String... names) throws IOException {
+        for (String name : names) {
+            Path closed = Files.createDirectories(folder.resolve(name));
             closed.toFile().setReadable(false, false);
             assumeFalse(Files.isReadable(closed), "root can read everything");
         }
+    }
+
+    @Test
+    void unreadableFoldersWithDataFailTheListing() throws IOException {
+        closeFolders("a/" + UUID.randomUUID(), "@index/a");
+        try (LocalObjectStore store = new LocalObjectStore(folder)) {
+            assertThatThrownBy(() -> store.list("a/")).isInstanceOf(AccessDeniedException.class);
+            assertThatThrownBy(() -> store.list("@index/"))
+                    .isInstanceOf(AccessDeniedException.class);
+        }
+    }
+
+    @Test
+    void unreadableFoldersOfOthersAreSkipped() throws IOException {
+        write("a/object", 1);
+        closeFolders("lost+found", "a/lost+found", "a/backup");
         try (LocalObjectStore store = new LocalObjectStore(folder)) {
             assertThat(store.listFolders("")).containsExactly("a");
             assertThat(store.list("a/")).hasSize(1);

@@ -47,6 +47,10 @@ public final class LocalObjectStore implements ObjectStore {
     /** Folders of file systems, desktops and NAS devices, which often only root may open. */
     private static final Pattern FOREIGN = Pattern.compile("lost\\+found|@eaDir|[.#$].*|.* .*");
 
+    /** In a tenant's folder, only the folders of blocks are ours, which are named by a UUID. */
+    private static final Pattern BESIDE_BLOCKS =
+            Pattern.compile("(?!@|overrides/)[^/]+/(?![0-9a-f-]{36}(/|$)).+");
+
     private final Path root;
     private final ScratchDirectory scratch;
     private final OpenFiles openFiles = new OpenFiles();
@@ -404,16 +408,22 @@ public final class LocalObjectStore implements ObjectStore {
         @Override
         public FileVisitResult visitFile(Path file, BasicFileAttributes a) {
             if (a.isRegularFile() && !isScratch(file)) {
-                String key = root.relativize(file).toString().replace(separator, "/");
-                found.accept(new ObjectInfo(key, a.size(), a.lastModifiedTime().toInstant()));
+                found.accept(new ObjectInfo(key(file), a.size(), a.lastModifiedTime().toInstant()));
             }
             return FileVisitResult.CONTINUE;
         }
 
+        private String key(Path file) {
+            return root.relativize(file).toString().replace(separator, "/");
+        }
+
         @Override
         public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
-            if (e instanceof NoSuchFileException
-                    || (e instanceof AccessDeniedException && !file.equals(from) && isForeign(file))) {
+            boolean isSkipped =
+                    e instanceof AccessDeniedException
+                            && !file.equals(from)
+                            && (isForeign(file) || BESIDE_BLOCKS.matcher(key(file)).matches());
+            if (isSkipped || e instanceof NoSuchFileException) {
                 return FileVisitResult.CONTINUE;
             }
             throw e;
