@@ -2,6 +2,7 @@ package io.tempo.launcher;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -17,7 +18,7 @@ import java.util.Map;
  */
 final class ClassArchive {
 
-    /** A server's archive has 40 MB. A start that fails early leaves one that is of little use. */
+    /** A server's archive has 40 to 60 MB. A start that fails early leaves one that is of little use. */
     private static final long MIN_BYTES = 25 << 20;
 
     /** Archives of other jars that are kept, since several versions may be in use. */
@@ -37,16 +38,25 @@ final class ClassArchive {
                 return List.of();
             }
             File archive = folder.resolve(Integer.toHexString(jar.hashCode()) + ".jsa").toFile();
-            if (archive.length() < MIN_BYTES) {
+            if (archive.length() < MIN_BYTES || !hasHeader(archive)) {
                 delete(archive);
                 deleteOldest(folder);
             }
             return List.of(
                     "-XX:+AutoCreateSharedArchive",
                     "-XX:SharedArchiveFile=" + archive,
+                    // Without the checksums, a damaged archive would crash the JVM at each start.
+                    "-XX:+VerifySharedSpaces",
                     StartupCache.QUIET);
         } catch (IOException | InvalidPathException | UnsupportedOperationException noFolder) {
             return List.of();
+        }
+    }
+
+    /** The JVM writes the header last, and never replaces a file without one. */
+    private static boolean hasHeader(File archive) throws IOException {
+        try (RandomAccessFile file = new RandomAccessFile(archive, "r")) {
+            return file.readInt() != 0;
         }
     }
 

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 
@@ -26,6 +27,7 @@ final class ClassArchiveTest {
     private Path write(String jar, long bytes) throws IOException {
         Path archive = Path.of(options(jar, folder).get(1).split("=", 2)[1]);
         try (RandomAccessFile file = new RandomAccessFile(archive.toFile(), "rw")) {
+            file.writeInt(1);
             file.setLength(bytes);
         }
         return archive;
@@ -39,6 +41,19 @@ final class ClassArchiveTest {
         assertThat(options("b.jar", folder)).contains("-XX:+AutoCreateSharedArchive");
         assertThat(whole).exists();
         assertThat(partial).doesNotExist();
+    }
+
+    @Test
+    void archiveOfAServerThatWasKilledBeforeTheHeaderIsWrittenAgain() throws IOException {
+        Path archive = write("a.jar", 26 << 20);
+        Files.write(archive, new byte[4], StandardOpenOption.WRITE);
+        assertThat(options("a.jar", folder)).contains("-XX:+AutoCreateSharedArchive");
+        assertThat(archive).doesNotExist();
+    }
+
+    @Test
+    void jvmChecksTheArchiveBeforeItRunsItsCode() throws IOException {
+        assertThat(options("a.jar", folder)).contains("-XX:+VerifySharedSpaces");
     }
 
     @Test
