@@ -18,7 +18,7 @@ import java.util.Map;
  */
 final class ClassArchive {
 
-    /** A server's archive has 40 to 60 MB. A start that fails early leaves one that is of little use. */
+    /** A server's archive has 45 to 65 MB. A start that fails early leaves one that is of little use. */
     private static final long MIN_BYTES = 25 << 20;
 
     /** Archives of other jars that are kept, since several versions may be in use. */

@@ -23,25 +23,6 @@ import java.util.stream.Stream;
 /** What the <i>Status</i> page learns about the stored blocks, and who may learn it. */
 final class StoredSizeTest {
 
-    private static final String CONFIG =
-            """
-            multitenancy_enabled: true
-            auth: {tokens_file: '%1$s/tokens.yaml'}
-            server:
-              http_listen_address: 127.0.0.1
-              http_listen_port: 0
-              grpc_listen_address: 127.0.0.1
-              grpc_listen_port: 0
-            distributor: {receivers: {otlp: {protocols: {http: {endpoint: '127.0.0.1:0'}}}}}
-            storage: {trace: {backend: local, local: {path: '%1$s/blocks'}}}
-            backend_worker: {compaction: {max_bytes: 5GiB}}
-            live_store:
-              wal: {path: '%1$s/recent'}
-              max_trace_idle: 10ms
-              max_block_duration: 10ms
-              flush_check_period: 10ms
-            """;
-
     private static final String TOKENS =
             """
             tokens:
@@ -50,13 +31,6 @@ final class StoredSizeTest {
             """
                     .formatted(TokenSecrets.sha256("all"), TokenSecrets.sha256("shops"));
 
-    private static final String SPAN =
-            """
-            {"resourceSpans": [{"scopeSpans": [{"spans": [{
-              "traceId": "0af7651916cd43dd8448eb211c80319c", "spanId": "b7ad6b7169203331",
-              "startTimeUnixNano": "%1$d000000000", "endTimeUnixNano": "%1$d000000000"}]}]}]}
-            """;
-
     private final Instant start = Instant.ofEpochSecond(Instant.now().getEpochSecond() - 30);
 
     @TempDir private Path folder;
@@ -64,8 +38,7 @@ final class StoredSizeTest {
     @Test
     void tokenSeesOnlyTheBlocksOfItsTenants() throws Exception {
         Files.writeString(folder.resolve("tokens.yaml"), TOKENS);
-        try (TempoProcess tempo =
-                TempoProcess.start(ConfigLoader.loadYaml("t", CONFIG.formatted(folder)))) {
+        try (TempoProcess tempo = TempoProcess.start(ConfigLoader.loadYaml("t", config()))) {
             store(tempo, "shop");
             store(tempo, "single-tenant");
 
@@ -80,6 +53,36 @@ final class StoredSizeTest {
             assertThat(all.path("ofAllTenants").asBoolean()).isTrue();
             assertThat(all.path("bytes").asLong()).isGreaterThanOrEqualTo(parquetBytes());
         }
+    }
+
+    private String config() {
+        return """
+        multitenancy_enabled: true
+        auth: {tokens_file: '%1$s/tokens.yaml'}
+        server:
+          http_listen_address: 127.0.0.1
+          http_listen_port: 0
+          grpc_listen_address: 127.0.0.1
+          grpc_listen_port: 0
+        distributor: {receivers: {otlp: {protocols: {http: {endpoint: '127.0.0.1:0'}}}}}
+        storage: {trace: {backend: local, local: {path: '%1$s/blocks'}}}
+        backend_worker: {compaction: {max_bytes: 5GiB}}
+        live_store:
+          wal: {path: '%1$s/recent'}
+          max_trace_idle: 10ms
+          max_block_duration: 10ms
+          flush_check_period: 10ms
+        """
+                .formatted(folder);
+    }
+
+    private String span() {
+        return """
+        {"resourceSpans": [{"scopeSpans": [{"spans": [{
+          "traceId": "0af7651916cd43dd8448eb211c80319c", "spanId": "b7ad6b7169203331",
+          "startTimeUnixNano": "%1$d000000000", "endTimeUnixNano": "%1$d000000000"}]}]}]}
+        """
+                .formatted(start.getEpochSecond());
     }
 
     private long parquetBytes() throws IOException {
@@ -97,7 +100,7 @@ final class StoredSizeTest {
                 .blocking()
                 .prepare()
                 .post("/v1/traces")
-                .content(MediaType.JSON, SPAN.formatted(start.getEpochSecond()))
+                .content(MediaType.JSON, span())
                 .execute();
         Eventually.until("a block", () -> stored(tempo, "all", tenant).has("oldest"));
     }
