@@ -6,7 +6,7 @@ import { textAt, textOf, visible } from '../../api/values';
 import { Failure, outcomeLabel } from '../../parts/Failure';
 import { count, duration, isToday, shortened, time } from '../../parts/format';
 import { Service } from '../../parts/Parts';
-import { filterOf, isFailure, wantsTraces } from '../../query/conditions';
+import { conditionsOf, filterOf, FULL_SERVICE, isFailure, splitExclusion, wantsTraces } from '../../query/conditions';
 import { marksFor } from '../../query/marks';
 import { stagesOf } from '../../query/stages';
 import { linkTo, type View } from '../../state/url';
@@ -48,9 +48,27 @@ function onlyFailed(query: string): boolean {
   return stagesOf(query).columns.length === 0 && (filterOf(query)?.every(isFailure) ?? false);
 }
 
+/** Whether a query only names where spans ran, such as their service. Any of these spans is then no better than another. */
+function onlyPlaces(query: string): boolean {
+  const { spans, columns } = stagesOf(query);
+  return (
+    columns.length === 0 &&
+    (conditionsOf(splitExclusion(spans).rest)?.every(
+      ({ field, operator }) => operator === '=' && (field.startsWith('resource.') || field === FULL_SERVICE),
+    ) ??
+      false)
+  );
+}
+
 /** A link to a trace that highlights the search's matches in it. */
 export function traceLink(trace: FoundTrace, view: View, span?: string): string {
-  return linkTo({ ...view, p: 'trace', id: trace.traceID, find: marksFor(view.q ?? ''), span });
+  return linkTo({
+    ...view,
+    p: 'trace',
+    id: trace.traceID,
+    find: onlyPlaces(view.q ?? '') ? undefined : marksFor(view.q ?? ''),
+    span,
+  });
 }
 
 interface Props {
@@ -70,12 +88,14 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
     onChoose?.(chosen.includes(id) ? chosen.filter((one) => one !== id) : [...chosen, id].slice(-2));
   const longest = traces.reduce((most, trace) => Math.max(most, nanosOf(trace)), 1);
   const query = view.q ?? '';
-  const { columns } = stagesOf(query);
+  const { spans, columns } = stagesOf(query);
   const [unfolded, setUnfolded] = useState(false);
   // A query may well ask for such calls, and a list that has nothing else shows them.
   const requests = traces.filter(({ request }) => !request?.background);
   const folds =
-    !unfolded && requests.length > 0 && (filterOf(query)?.every(({ field }) => field.startsWith('resource.')) ?? false);
+    !unfolded &&
+    requests.length > 0 &&
+    (conditionsOf(splitExclusion(spans).rest)?.every(({ field }) => field.startsWith('resource.')) ?? false);
   const shown = folds ? requests : traces;
   const serviceOf = serviceNamer(shown);
   return (
@@ -114,7 +134,9 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
                 <Failure origin={trace.cause} label={outcomeLabel(trace)} />
               </a>
             )}
-            {!wantsTraces(query) && !(trace.cause && onlyFailed(query)) && <Matches trace={trace} view={view} />}
+            {!wantsTraces(query) && !onlyPlaces(query) && !(trace.cause && onlyFailed(query)) && (
+              <Matches trace={trace} view={view} />
+            )}
           </li>
         ))}
       </ol>
@@ -162,13 +184,14 @@ function Row({ trace, service, longest, view }: { trace: FoundTrace; service: st
   );
   const spans = stats.reduce((sum, [, { spanCount = 0 }]) => sum + spanCount, 0);
   const errors = stats.reduce((sum, [, { errorCount = 0 }]) => sum + errorCount, 0);
-  const { service: first, name } = requestOf(trace);
+  const { service: first, name, path } = requestOf(trace);
   const others = stats.map(([name]) => name).filter((name) => name !== first);
   return (
     <a href={traceLink(trace, view)}>
       <time>{time(startMillis(trace), true)}</time>
       <span class="what">
         <Service name={service || 'unnamed'} /> <b>{visible(name)}</b>
+        {path && <span class="path">{visible(path)}</span>}
         {hasFailed(trace) ? (
           <span class="badge">{trace.rootStatusCode ? `failed · ${trace.rootStatusCode}` : 'failed'}</span>
         ) : (

@@ -2,6 +2,8 @@ package io.tempo.app.process;
 
 import com.linecorp.armeria.server.Server;
 
+import io.tempo.core.config.Config;
+import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.config.schema.ConfigProblem;
@@ -46,6 +48,15 @@ public final class TempoProcess implements AutoCloseable {
         return ConfigurationCheck.run(loaded);
     }
 
+    /** What {@link #dataLocation} would say of a configuration, without the limits of tenants. */
+    public static Optional<String> dataLocation(LoadedConfig loaded) {
+        Config config = loaded.config();
+        var limits = config.overrides().defaults().compaction();
+        var retention = TenantSettings.retention(config, limits, false, loaded.zeroConfig());
+        return Optional.of(StorageNotice.of(config, "the bucket", retention))
+                .filter(_ -> config.target() == Target.ALL);
+    }
+
     /**
      * Starts the configured target; returns when it listens. It is ready when {@code /ready} says
      * so.
@@ -67,8 +78,7 @@ public final class TempoProcess implements AutoCloseable {
         Composition composition = Composition.of(loaded.config().target());
         Shell shell = null;
         try {
-            Path data = loaded.config().liveStore().wal().path().toAbsolutePath();
-            NativeLibraries.load(data.resolveSibling(".libraries"));
+            NativeLibraries.load(libraries(loaded.config()));
             shell = new Shell(loaded);
             OverridesPart.add(shell, loaded.effective().defaultLimits());
             composition.start(shell);
@@ -78,6 +88,17 @@ public final class TempoProcess implements AutoCloseable {
                 shell.close();
             }
             throw StartException.of(loaded, e);
+        }
+    }
+
+    private static Path libraries(Config config) {
+        return config.liveStore().wal().path().toAbsolutePath().resolveSibling(".libraries");
+    }
+
+    /** Lets a monolithic server start again when its blocks have filled the disk. */
+    public void keepLibraries() {
+        if (shell.config().target() == Target.ALL) {
+            NativeLibraries.keepCopy(libraries(shell.config()));
         }
     }
 

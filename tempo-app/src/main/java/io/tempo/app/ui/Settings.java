@@ -2,7 +2,9 @@ package io.tempo.app.ui;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.linecorp.armeria.common.RequestHeaders;
 
+import io.tempo.core.config.AuthConfig;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.config.StorageBackend;
@@ -13,21 +15,44 @@ import io.tempo.querier.api.request.QueryLimits;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /** Server settings that the page needs, as JSON: links to other tools, query limits, disk space. */
 public final class Settings {
 
     private final Config config;
+    private final boolean isLocal;
     private final Function<TenantId, QueryLimits> limits;
+    private final BiFunction<TenantId, Boolean, Stored> stored;
+
+    /**
+     * The stored blocks of a tenant.
+     *
+     * @param maxBytes 0 for no limit
+     * @param ofAllTenants whether the size and the limit are those of all tenants together
+     * @param oldest the start of its oldest block
+     */
+    public record Stored(
+            long bytes, long maxBytes, boolean ofAllTenants, Optional<Instant> oldest) {}
 
     /**
      * Settings of a server.
      *
+     * @param isUnconfigured whether it has no configuration file
      * @param limits a tenant's current query limits
+     * @param stored a tenant's blocks, given whether the caller may read all tenants
      */
-    public Settings(Config config, Function<TenantId, QueryLimits> limits) {
+    public Settings(
+            Config config,
+            boolean isUnconfigured,
+            Function<TenantId, QueryLimits> limits,
+            BiFunction<TenantId, Boolean, Stored> stored) {
+        this.stored = stored;
         this.config = config;
+        this.isLocal = LocalUse.isLocalServer(isUnconfigured, config.server().httpListenAddress());
         this.limits = limits;
     }
 
@@ -35,11 +60,14 @@ public final class Settings {
         return config.ui();
     }
 
-    /** The settings for a tenant. */
-    String json(TenantId tenant) {
+    /** The settings for a tenant's request. */
+    ObjectNode json(TenantId tenant, RequestHeaders request) {
         QueryLimits own = limits.apply(tenant);
         QueryFrontendConfig common = config.queryFrontend();
         ObjectNode json = JsonNodeFactory.instance.objectNode();
+        if (isLocal && LocalUse.isLocalRequest(request)) {
+            json.put("clear", true);
+        }
         for (var link : ui().links()) {
             json.withArray("links").addObject().put("title", link.title()).put("url", link.url());
         }
@@ -54,13 +82,35 @@ public final class Settings {
                 .map(http -> http.server().endpoint().replaceFirst(".*:", ""))
                 .filter(port -> port.matches("[1-9]\\d{0,4}"))
                 .ifPresent(port -> json.put("otlpHttpPort", Integer.parseInt(port)));
+        config.distributor()
+                .receivers()
+                .otlpHttp()
+                .filter(
+                        http ->
+                                http.server()
+                                        .endpoint()
+                                        .matches("(localhost|127\\.[\\d.]+|\\[::1]):\\d+"))
+                .ifPresent(_ -> json.put("otlpHttpIsLocal", true));
+        if (config.auth().filter(AuthConfig::requiresTokens).isPresent()) {
+            json.put("needsToken", true);
+        }
         if (config.target() == Target.ALL) {
             addDisk(json, "Recent spans", config.liveStore().wal().path());
         }
         if (config.storage().trace().backend() == StorageBackend.LOCAL) {
             addDisk(json, "Blocks", config.storage().trace().local().path());
         }
-        return json.toString();
+        return json;
+    }
+
+    /** Adds the stored blocks; those of other tenants count only if the caller may read all. */
+    void addStored(ObjectNode json, TenantId tenant, boolean readsAll) {
+        Stored blocks = stored.apply(tenant, readsAll);
+        ObjectNode node = json.putObject("stored");
+        node.put("bytes", blocks.bytes)
+                .put("maxBytes", blocks.maxBytes)
+                .put("ofAllTenants", blocks.ofAllTenants);
+        blocks.oldest.ifPresent(oldest -> node.put("oldest", oldest.toString()));
     }
 
     /** Adds the size of a folder's file system, unless the folder does not exist. */

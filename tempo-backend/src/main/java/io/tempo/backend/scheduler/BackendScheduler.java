@@ -17,6 +17,7 @@ import io.tempo.backend.scheduler.state.FinishedJobs;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.PlainText;
@@ -182,12 +183,14 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
                     takeOver(lease.get());
                 }
             } else {
-                now.ledger().renew();
+                now.stateStore().renew();
             }
         } catch (LeaseLostException e) {
             active = null;
             context.metrics().idle();
-            LOG.warn("lost the backend-scheduler lease, now on standby: {}", e.getMessage());
+            LOG.warn(
+                    "lost the backend-scheduler lease, now on standby: {}",
+                    FileFailure.describe(e));
         }
     }
 
@@ -219,8 +222,8 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
 
         now.maintain();
         if (context.settings().monolithic()) {
-            local.register(state, now.ledger().document());
-            local.dropObsolete(state, now.ledger().document());
+            local.register(state, now.stateStore().document());
+            local.dropObsolete(state, now.stateStore().document());
         }
         if (isTempoAtWork(now)) {
             now.setReady(false);
@@ -316,7 +319,8 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
     public boolean hasUrgentWork() {
         ActiveScheduler now = active;
         return now != null
-                && now.ledger().state().openRedactions().stream().anyMatch(r -> r.hidden() == null);
+                && now.stateStore().state().openRedactions().stream()
+                        .anyMatch(r -> r.hidden() == null);
     }
 
     @Override
@@ -363,7 +367,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
             if (now == null) {
                 shared.update(change);
             } else {
-                now.ledger().changeDocument(change);
+                now.stateStore().changeDocument(change);
             }
         }
     }
@@ -392,7 +396,9 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
                     + shared.currentHolder().orElse("none yet")
                     + "\n";
         } catch (IOException e) {
-            return "Cannot determine the active backend-scheduler: " + e.getMessage() + "\n";
+            return "Cannot determine the active backend-scheduler: "
+                    + FileFailure.describe(e)
+                    + "\n";
         }
     }
 
@@ -405,7 +411,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         ActiveScheduler last = active;
         active = null;
         if (last != null) {
-            last.ledger().close();
+            last.stateStore().close();
         }
     }
 
@@ -417,7 +423,9 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
             try {
                 local.deregister(state);
             } catch (IOException e) {
-                LOG.warn("the next redaction will wait for this process: {}", e.getMessage());
+                LOG.warn(
+                        "the next redaction will wait for this process: {}",
+                        FileFailure.describe(e));
             }
         }
     }

@@ -90,9 +90,9 @@ class FirstScreenTest {
     @Test
     void aNewErrorIsAnIncidentThatOpensItsGroup(Browser browser) {
         open(browser, "Search", "");
+        browser.see(".durations .period", "");
         browser.click(".incident", "disk full");
         browser.see(".open-incident .full-message", "disk full");
-        browser.see(".durations .period", "");
     }
 
     @Test
@@ -112,7 +112,7 @@ class FirstScreenTest {
 
     @Test
     void aPartThatFailsLeavesTheOthersAndIsRepeatedAlone(Browser browser) {
-        open(browser, "Explore", "quantile");
+        open(browser, "Services", "quantile");
         browser.see(".chart:nth-child(1)", "1,449 in all");
         browser.see(".chart:nth-child(2)", "39 in all");
         browser.see(".chart:nth-child(3) .problem", "Duration: busy");

@@ -58,7 +58,6 @@ class IncidentsTest {
         browser.see(".open-incident .stack", "HttpTimeoutException");
         browser.see(".open-incident .impact", "POST /checkout");
         browser.checkAccessibility();
-        browser.click(".open-incident a", "Its chart and traces");
         browser.see(".incident-page h2", "bank.example does not answer");
         browser.see(".incident-page .chart", "Error rate");
         browser.see(".incident-page .stack", "HttpTimeoutException");
@@ -84,9 +83,9 @@ class IncidentsTest {
         tempo.send(shop.request());
 
         browser.open(tempo.address("/ui/?start=" + (end - 3600) + "&end=" + end));
+        browser.see(".durations .grid text", "10 min");
         browser.click(".incident", "quota exceeded");
         browser.see(".open-incident .impact", "1 request");
-        browser.see(".durations .grid text", "10 min");
     }
 
     @Test
@@ -116,9 +115,14 @@ class IncidentsTest {
         browser.click("nav a", "Incidents");
         browser.see(".all-incidents .incident.critical", "bank.example");
         browser.checkAccessibility();
-        browser.click(".all-incidents .incident.warning", "more often");
+        browser.click(".all-incidents .incident.warning", "more calls per request");
         browser.see(".incident-page .chart", "Calls per request");
         browser.see(".own-traces .found", "cart");
+        browser.click(".incident-page header a", "Service cart");
+        browser.see(".service-incidents .incident", "more calls per request");
+        browser.click("nav a", "Map");
+        browser.see(".summary", "ongoing incident");
+        browser.see(".alarm.warning", "!");
     }
 
     @Test
@@ -196,7 +200,7 @@ class IncidentsTest {
         browser.see(
                 FIRST_FINDING, "FROM prices WHERE product_id = ? to postgresql cart-db/cart: 1 →");
         browser.click(FIRST_FINDING + " a", "Example");
-        browser.see(".repeats", "SELECT prices");
+        browser.see(".repeats", "FROM prices");
     }
 
     @Test

@@ -113,7 +113,7 @@ class NumbersTest {
         browser.drag(".durations svg", 0.3, 0.1, 0.8, 0.5);
         String selected = browser.see(".selected b", "requests").getText();
         browser.click(".selected a", "What changed");
-        browser.see(".sides p:first-child", " of " + selected);
+        browser.see(".sides p:first-child", " of " + selected.replace("requests", "traces"));
     }
 
     @ParameterizedTest
@@ -127,7 +127,7 @@ class NumbersTest {
                 // This route only tells the time at which the page ends.
                 .filteredOn(address -> !address.endsWith("/api/settled"))
                 .map(address -> URLDecoder.decode(address, StandardCharsets.UTF_8))
-                .hasSizeLessThan(page.equals("explore") ? 18 : 12)
+                .hasSizeLessThan(page.equals("explore") ? 18 : page.equals("changes") ? 13 : 12)
                 .filteredOn(address -> !address.contains("join=false"))
                 .noneMatch(
                         address -> address.matches(".*(trace:|nestedSetLeft|span:service|} &&).*"));

@@ -81,6 +81,11 @@ public final class ChildTempo implements AutoCloseable {
         return client;
     }
 
+    /** The ID of the process that was started. */
+    public long pid() {
+        return process.pid();
+    }
+
     /** Its output so far. */
     public String output() {
         return process.output();

@@ -8,6 +8,7 @@ import io.tempo.backend.scheduler.retention.OpenRedactions;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
 
 import org.slf4j.Logger;
@@ -34,7 +35,7 @@ public final class RedactionQueue implements OpenRedactions {
     private static final Logger LOG = LoggerFactory.getLogger(RedactionQueue.class);
 
     private final RedactionRun.Parts parts;
-    private final SchedulerStateStore ledger;
+    private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
     private final RedactionSelectors selectors;
     private final Map<UUID, RedactionRun> runs = new ConcurrentHashMap<>();
@@ -44,7 +45,7 @@ public final class RedactionQueue implements OpenRedactions {
 
     public RedactionQueue(RedactionRun.Parts parts) {
         this.parts = parts;
-        this.ledger = parts.ledger();
+        this.stateStore = parts.stateStore();
         this.context = parts.context();
         this.selectors = new RedactionSelectors(context.store().objects());
     }
@@ -55,7 +56,7 @@ public final class RedactionQueue implements OpenRedactions {
      * @param excluded blocks that cannot be in a job now
      */
     public Step next(Set<UUID> excluded) throws IOException {
-        for (Redaction redaction : ledger.state().openRedactions()) {
+        for (Redaction redaction : stateStore.state().openRedactions()) {
             RedactionRun run = runs.get(redaction.id());
             BlockMeta block = run == null ? null : run.nextBlock(redaction, excluded).orElse(null);
             if (block != null) {
@@ -99,7 +100,7 @@ public final class RedactionQueue implements OpenRedactions {
     }
 
     private Stream<Redaction> removals(TenantId tenant) {
-        return ledger.state().openRedactions().stream()
+        return stateStore.state().openRedactions().stream()
                 .filter(redaction -> redaction.tenant().equals(tenant) && !redaction.dryRun());
     }
 
@@ -109,7 +110,7 @@ public final class RedactionQueue implements OpenRedactions {
      * @throws IOException if the scheduler's state cannot be written
      */
     public void maintain() throws IOException {
-        List<Redaction> open = ledger.state().openRedactions();
+        List<Redaction> open = stateStore.state().openRedactions();
         runs.keySet().retainAll(open.stream().map(Redaction::id).toList());
         parts.local().retain(open);
         if (open.isEmpty()) {
@@ -120,7 +121,7 @@ public final class RedactionQueue implements OpenRedactions {
             try {
                 obstacle = advance(redaction).orElse(null);
             } catch (IOException e) {
-                obstacle = "a step failed, will retry: " + e.getMessage();
+                obstacle = "a step failed, will retry: " + FileFailure.describe(e);
             }
             showObstacle(redaction, obstacle);
         }
@@ -128,7 +129,7 @@ public final class RedactionQueue implements OpenRedactions {
 
     /** Shows in all open redactions why none of them advances. */
     public void showObstacle(String obstacle) throws IOException {
-        for (Redaction redaction : ledger.state().openRedactions()) {
+        for (Redaction redaction : stateStore.state().openRedactions()) {
             showObstacle(redaction, obstacle);
         }
     }
@@ -165,7 +166,7 @@ public final class RedactionQueue implements OpenRedactions {
         try {
             traces.checkQuery();
         } catch (IllegalArgumentException e) {
-            fail(redaction, "this version does not understand it: " + e.getMessage());
+            fail(redaction, "this version does not understand it: " + FileFailure.describe(e));
             return;
         }
         if (redaction.traces() != null) { // submitted by a version that kept them in the state
@@ -192,6 +193,6 @@ public final class RedactionQueue implements OpenRedactions {
     }
 
     private void change(Redaction redaction, UnaryOperator<Redaction> change) throws IOException {
-        ledger.change(state -> state.with(redaction.id(), change));
+        stateStore.change(state -> state.with(redaction.id(), change));
     }
 }

@@ -29,6 +29,13 @@ public final class ConfigMigration {
                     "", SchemaNode.Mark.HONOURED, SchemaNode.Shape.ONE, Map.of(), List.of());
 
     private final YamlTree tree;
+
+    /** Keys that were removed only because their block has no effect. They may be typing errors. */
+    private int ignoredKeys;
+
+    /** Whether the file has anything that is known to be of Tempo 2. */
+    private boolean isOld;
+
     private final List<String> notes = new ArrayList<>();
     private final List<ConfigProblem> problems = new ArrayList<>();
 
@@ -70,6 +77,41 @@ public final class ConfigMigration {
         return new Result(kind, migration.tree.toString(), List.copyOf(migration.notes), warnings);
     }
 
+    /**
+     * A file that was converted in memory.
+     *
+     * @param root its keys keep their positions in the file
+     */
+    record Converted(YamlNode.Mapping root, List<String> notes) {}
+
+    /**
+     * Converts a main configuration; empty if it has nothing of Tempo 2.
+     *
+     * @throws ConfigException as {@link #migrate}
+     */
+    static Optional<Converted> convert(YamlNode.Mapping root) {
+        ConfigMigration migration = new ConfigMigration(YamlTree.of(root));
+        migration.main(root);
+        return migration.converted(root);
+    }
+
+    /** Likewise for the block {@code overrides} of a file of per-tenant limits. */
+    static Optional<Converted> convertTenants(YamlNode.Mapping root, YamlNode.Mapping tenants) {
+        ConfigMigration migration = new ConfigMigration(YamlTree.of(root));
+        migration.tenants(tenants);
+        return migration.converted(root);
+    }
+
+    private Optional<Converted> converted(YamlNode.Mapping root) {
+        if (!isOld) {
+            return Optional.empty();
+        }
+        if (!problems.isEmpty()) {
+            throw new ConfigException(problems);
+        }
+        return Optional.of(new Converted(tree.toNode(root.position()), List.copyOf(notes)));
+    }
+
     /** A reference in brackets, {@code [${NAME}]}, is valid only after it has been expanded. */
     private static YamlNode.Mapping parse(String source, String yaml) {
         try {
@@ -81,7 +123,7 @@ public final class ConfigMigration {
 
     private void main(YamlNode.Mapping root) {
         boolean isCluster =
-                hasRing()
+                hasRing(tree)
                         && tree.get("target") == null
                         && tree.get("ingest.kafka") == null
                         && tree.get("peers") == null;
@@ -94,6 +136,7 @@ public final class ConfigMigration {
         }
         blockVersion();
         removeRetired(tree, Schema.ROOT, "", "", true);
+        isOld = notes.size() > ignoredKeys;
         if (!notes.isEmpty()) {
             if (isCluster) {
                 notes.add(
@@ -121,6 +164,7 @@ public final class ConfigMigration {
                 removeRetired(limits, Schema.LIMITS, path + ".", DEFAULTS + ".", true);
             }
         }
+        isOld = notes.size() > ignoredKeys;
     }
 
     private void set(String path, String value, String reason) {
@@ -142,14 +186,14 @@ public final class ConfigMigration {
     /**
      * Compose files and charts name the target in the command, so only the ring shows a cluster.
      */
-    private boolean hasRing() {
+    static boolean hasRing(YamlTree tree) {
         String factor = YamlTree.text(tree.get("ingester.lifecycler.ring.replication_factor"));
         String store = YamlTree.text(tree.get("ingester.lifecycler.ring.kvstore.store"));
         return (tree.get("memberlist.join_members") instanceof List<?> members
                         && !members.isEmpty())
                 || !YamlTree.text(tree.get("memberlist.join_members")).isEmpty()
                 || !List.of("", "1").contains(factor)
-                || List.of("consul", "etcd").contains(store);
+                || List.of("consul", "etcd", "multi").contains(store);
     }
 
     private void flatLimits(YamlNode.Mapping root) {
@@ -201,7 +245,10 @@ public final class ConfigMigration {
             throw ConfigException.of(
                     value.position(),
                     from,
-                    "differs from " + to + ", which is " + present + "; remove one of them");
+                    "differs from "
+                            + to
+                            + (to.endsWith("key") ? "" : ", which is " + present)
+                            + "; remove one of them");
         }
         tree.put(to, value);
         notes.add("moved " + from + " to " + to);
@@ -263,6 +310,7 @@ public final class ConfigMigration {
                         if (reason.isEmpty() && hasEffect) {
                             unknown(block, key, schema, path + key);
                         } else {
+                            ignoredKeys += reason.isEmpty() ? 1 : 0;
                             removed(
                                     path + key,
                                     block.entries.remove(key),

@@ -145,7 +145,7 @@ public final class Changes {
         examples.read(
                 ofBaseline,
                 nodes.stream()
-                        .flatMap(node -> NodeCalls.typical(node.visits(BASELINE)).stream())
+                        .flatMap(node -> CallChange.example(node, BASELINE).stream())
                         .toList());
     }
 
@@ -300,7 +300,7 @@ public final class Changes {
                 rows.ids(first.nodes()),
                 tree.queryOf(operation),
                 example.orElse(null),
-                NodeCalls.typical(node.visits(BASELINE)).flatMap(examples::of).orElse(null),
+                CallChange.example(node, BASELINE).flatMap(examples::of).orElse(null),
                 shared,
                 usual);
     }
@@ -333,8 +333,8 @@ public final class Changes {
                 traffic.size(),
                 traffic.storedTraces(),
                 traffic.failedShare(),
-                ReportNumbers.rounded(ReportNumbers.quantile(traces, millis, 0.5)),
-                ReportNumbers.rounded(ReportNumbers.quantile(traces, millis, 0.95)),
+                ReportNumbers.rounded(WeightedTrace.quantile(traces, millis, 0.5)),
+                ReportNumbers.rounded(WeightedTrace.quantile(traces, millis, 0.95)),
                 succeeded.isEmpty() ? "" : succeeded.get(succeeded.size() / 2).traceId().toHex());
     }
 
