@@ -27,8 +27,11 @@ import java.util.Set;
  * @param query TraceQL that finds spans; null if there are ids
  * @param from only traces that end then or later; null for no limit
  * @param to only traces that begin then or earlier; null for no limit
+ * @param keepLaterSpans whether to keep the spans of these traces that are stored after queries
+ *     have stopped finding them. Only the scheduler reads it
  */
-public record TraceSelector(List<TraceId> traceIds, String query, Instant from, Instant to)
+public record TraceSelector(
+        List<TraceId> traceIds, String query, Instant from, Instant to, boolean keepLaterSpans)
         implements TraceChoice {
 
     /** The limit of ids in one selector. */
@@ -54,6 +57,11 @@ public record TraceSelector(List<TraceId> traceIds, String query, Instant from, 
         if (from != null && to != null && to.isBefore(from)) {
             throw new IllegalArgumentException("end is " + to + ", which is before start: " + from);
         }
+    }
+
+    /** A selector that also takes later spans of its traces, until the redaction is done. */
+    public TraceSelector(List<TraceId> traceIds, String query, Instant from, Instant to) {
+        this(traceIds, query, from, to, false);
     }
 
     /**

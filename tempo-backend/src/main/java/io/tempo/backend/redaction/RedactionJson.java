@@ -68,6 +68,7 @@ final class RedactionJson {
         }
         put(node, "start", traces.from());
         put(node, "end", traces.to());
+        flag(node, "keepLaterSpans", traces.keepLaterSpans());
         return node;
     }
 
@@ -120,7 +121,11 @@ final class RedactionJson {
         List<TraceId> ids = new ArrayList<>();
         node.path("traceIds").forEach(id -> ids.add(TraceId.fromHex(id.asText())));
         return new TraceSelector(
-                ids, node.path("query").textValue(), time(node, "start"), time(node, "end"));
+                ids,
+                node.path("query").textValue(),
+                time(node, "start"),
+                time(node, "end"),
+                node.path("keepLaterSpans").asBoolean());
     }
 
     private static Instant time(JsonNode node, String key) {

@@ -19,7 +19,8 @@ import java.util.Set;
 /** The body of a request for a redaction. */
 record RedactionRequest(TraceSelector traces, boolean dryRun) {
 
-    private static final Set<String> KEYS = Set.of("traceIds", "query", "start", "end", "dryRun");
+    private static final Set<String> KEYS =
+            Set.of("traceIds", "query", "start", "end", "dryRun", "keepLaterSpans");
 
     /**
      * Parses a body.
@@ -43,15 +44,20 @@ record RedactionRequest(TraceSelector traces, boolean dryRun) {
             String key = keys.next();
             if (!KEYS.contains(key)) {
                 throw new IllegalArgumentException(
-                        "unknown key \"%s\", expected traceIds or query, and start, end, dryRun"
+                        "unknown key \"%s\", expected traceIds or query, and start, end, dryRun, keepLaterSpans"
                                 .formatted(key));
             }
         }
         String query = json.hasNonNull("query") ? text(json, "query") : null;
         TraceSelector traces =
-                new TraceSelector(traceIds(json), query, time(json, "start"), time(json, "end"));
+                new TraceSelector(
+                        traceIds(json),
+                        query,
+                        time(json, "start"),
+                        time(json, "end"),
+                        isTrue(json, "keepLaterSpans"));
         traces.checkQuery();
-        return new RedactionRequest(traces, isTrue(json.path("dryRun")));
+        return new RedactionRequest(traces, isTrue(json, "dryRun"));
     }
 
     private static List<TraceId> traceIds(JsonNode json) {
@@ -96,9 +102,10 @@ record RedactionRequest(TraceSelector traces, boolean dryRun) {
         }
     }
 
-    private static boolean isTrue(JsonNode value) {
+    private static boolean isTrue(JsonNode json, String key) {
+        JsonNode value = json.path(key);
         if (!value.isMissingNode() && !value.isNull() && !value.isBoolean()) {
-            throw new IllegalArgumentException("dryRun: expected true or false, got " + value);
+            throw new IllegalArgumentException(key + ": expected true or false, got " + value);
         }
         return value.asBoolean();
     }

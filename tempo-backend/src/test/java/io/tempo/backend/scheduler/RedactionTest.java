@@ -218,6 +218,28 @@ class RedactionTest {
         assertThat(simulation.spans()).containsExactly(1L, 2L);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void laterSpansOfATraceAreKeptOnRequest(boolean keep) throws IOException {
+        simulation.block(1, 11);
+        Simulation.Server first = ready();
+        Simulation.Server second = simulation.new Server("second");
+        Redaction redaction =
+                submit(first, new TraceSelector(ids(2).traceIds(), null, null, null, keep), false);
+        run(first);
+        run(first);
+        assertThat(now(first, redaction).state()).isEqualTo(State.DELETING);
+
+        simulation.block(12);
+        run(first);
+        first.scheduler.close();
+        simulation.pass(Duration.ofMinutes(2));
+        runForHours(second);
+
+        assertThat(now(second, redaction).state()).isEqualTo(State.DONE);
+        assertThat(simulation.spans()).isEqualTo(keep ? List.of(1L, 12L) : List.of(1L));
+    }
+
     @Test
     void anotherProcessGoesOnWithIt() throws IOException {
         simulation.block(1, 11);

@@ -110,6 +110,9 @@ public final class RedactionRun {
 
     /** The next block that needs a job; empty if there is none for now. */
     Optional<BlockMeta> nextBlock(Redaction redaction, Set<UUID> excluded) throws IOException {
+        if (keepsNewBlocks(redaction)) {
+            return Optional.empty();
+        }
         // Queries are about whole traces, and counts must be complete.
         if (redaction.erased() || (!settled && (isSearching(redaction) || redaction.dryRun()))) {
             return Optional.empty();
@@ -192,10 +195,15 @@ public final class RedactionRun {
     /** Blocks that cannot have the traces, by their times and bloom filters, need no job. */
     private void skipUnaffected(Redaction redaction) throws IOException {
         for (BlockMeta block : unexamined()) {
-            if (!mayHave(block, redaction)) {
+            if (keepsNewBlocks(redaction) || !mayHave(block, redaction)) {
                 clean.add(block.blockId());
             }
         }
+    }
+
+    /** Once the traces are hidden, any span of theirs in a live block has arrived later. */
+    private boolean keepsNewBlocks(Redaction redaction) {
+        return traces.keepLaterSpans() && redaction.hidden() != null;
     }
 
     private boolean mayHave(BlockMeta block, Redaction redaction) {
