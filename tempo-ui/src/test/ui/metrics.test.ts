@@ -9,6 +9,8 @@ test('a query tells the unit of its series', () => {
     '{ } | quantile_over_time(duration, .5)': 'seconds',
     '{ } | max_over_time(trace:duration)': 'nanoseconds',
     '{ } | avg_over_time(span.bytes)': 'count',
+    '({ name = "a" } && { }) !> { } | rate()': 'per second',
+    '({ } | rate()) * 60': 'count',
     '({ } | rate()) / ({ } | rate())': 'count',
   };
   equal(Object.keys(units).map(unitOf), Object.values(units));

@@ -1,4 +1,5 @@
 import type { MapNode } from '../../main/ui/api/map';
+import { isNodeOf, serviceCondition } from '../../main/ui/parts/services';
 import { boxNamesOf } from '../../main/ui/views/map/names';
 import { equal, test } from './testing';
 
@@ -24,4 +25,17 @@ test('a long name of a database is kept, and its system is abbreviated', () => {
 test('databases of the same system get different names', () => {
   equal(boxes('redis 127.0.0.1:24379', 'redis 127.0.0.1:24380'), ['127.0.0.1:24379', '127.0.0.1:24380']);
   equal(boxes('postgresql eu-1/shop2', 'postgresql us-1/shop2'), ['eu-1/shop2', 'us-1/shop2']);
+});
+
+test('a service is found on a map that omits its namespace', () => {
+  const node = { kind: 'service', name: 'cart', condition: 'span:service = `eu/cart`' } as const;
+  equal(
+    ['cart', 'eu/cart', 'us/cart', 'art'].map((service) => isNodeOf(service, node)),
+    [true, true, false, false],
+  );
+  equal(isNodeOf('cart', { ...node, name: 'eu/cart' }), true);
+});
+
+test('spans without a service name have an empty one', () => {
+  equal(serviceCondition('').value, '""');
 });

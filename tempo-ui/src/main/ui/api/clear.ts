@@ -1,10 +1,12 @@
 import { apiAddress, ask, askJson } from './client';
 import { countOf } from './metrics';
+import { requestsOf } from './requests';
 import { END_OF_TIME, type SearchAnswer } from './search';
 
 /** The most ids that a redaction takes. */
 const MOST_IDS = 10_000;
 const LOOK_EVERY_MILLIS = 500;
+const ROOTS = '{ nestedSetParent < 0 }';
 const ALL_TIME = { start: 1, end: END_OF_TIME };
 
 /** The traces that a tenant has at one moment. */
@@ -27,9 +29,11 @@ export async function storedTraces(signal: AbortSignal): Promise<StoredTraces> {
   if (!nextPage && !message) {
     return { count: traces.length, selector: { traceIds: traces.map(({ traceID }) => traceID) } };
   }
-  const end = new Date().toISOString();
-  const roots = await countOf('{ nestedSetParent < 0 }', ALL_TIME, signal);
-  return { count: Math.max(roots, traces.length), selector: { query: '{ }', end } };
+  const end = new Date();
+  const range = { start: 1, end: Math.ceil(end.getTime() / 1000) };
+  const [roots, all] = await Promise.all([countOf(ROOTS, range, signal), requestsOf('{ }', range, signal)]);
+  const rootless = all.lacksRoots ? all.requests - (await requestsOf(ROOTS, range, signal)).requests : 0;
+  return { count: roots + rootless, selector: { query: '{ }', end: end.toISOString() } };
 }
 
 /** Redacts traces, and resolves once no query finds them. `onWaiting` gets the server's current obstacle. */
@@ -37,7 +41,7 @@ export async function redact({ selector }: StoredTraces, onWaiting: (obstacle?: 
   const response = await ask(apiAddress('api/redactions'), {
     method: 'POST',
     headers: { 'Content-Type': 'application/json' },
-    body: JSON.stringify(selector),
+    body: JSON.stringify({ ...selector, keepLaterSpans: true }),
   });
   let redaction = (await response.json()) as Redaction;
   while (redaction.state === 'rewriting') {

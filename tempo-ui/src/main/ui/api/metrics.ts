@@ -174,7 +174,9 @@ export function labelLiteral({ key, value }: Attribute): string | undefined {
 
 export function unitOf(query: string): Unit {
   const [found, measure] = /\|\s*(?:rate\b|(?:avg|min|max|sum|quantile)_over_time\(\s*([\w:.]+))/.exec(query) ?? [];
-  if (!found || /^\s*(\(|[\d.])/.test(query)) {
+  // Parentheses that close before the first stage only group spans.
+  const spans = query.slice(0, query.indexOf(found ?? '')).replace(/"(?:[^"\\]|\\.)*"|`[^`]*`/g, '');
+  if (!found || /^\s*[\d.]/.test(query) || spans.split('(').length > spans.split(')').length) {
     return 'count'; // also after arithmetic on the count
   }
   if (!measure) {

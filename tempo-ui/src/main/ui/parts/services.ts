@@ -1,3 +1,4 @@
+import type { MapNode } from '../api/map';
 import { SERVICE } from '../api/releases';
 import { conditionText, FULL_SERVICE, type Condition } from '../query/conditions';
 import { linkTo, type View } from '../state/url';
@@ -9,7 +10,17 @@ export function serviceLink(service: string, { q, since, start, end }: View): st
 
 /** Selects the spans of a service. A name with a slash may have a namespace. */
 export function serviceCondition(service: string): Condition {
-  const named = { field: SERVICE, operator: '=', value: service ? JSON.stringify(service) : 'nil' };
+  const named = { field: SERVICE, operator: '=', value: JSON.stringify(service) };
   const either = `(${conditionText(named)} || ${conditionText({ ...named, field: FULL_SERVICE })})`;
   return service.includes('/') ? { field: '', operator: '', value: either } : named;
+}
+
+/** Whether a node is a service. Its name has a namespace only if its map needs one, but its condition always has. */
+export function isNodeOf(
+  service: string,
+  { kind, name, condition = '' }: Pick<MapNode, 'kind' | 'name' | 'condition'>,
+): boolean {
+  const [, raw, quoted] = /^span:service = (?:`(.*)`|"(.*)")$/s.exec(condition) ?? [];
+  const full = raw ?? quoted?.replace(/\\(["\\])/g, '$1');
+  return kind === 'service' && [name, full, full?.split('/')[1]].includes(service);
 }

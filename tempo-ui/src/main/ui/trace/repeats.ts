@@ -15,7 +15,7 @@ const LEAST_SHARE = 0.1;
 const MOST = 3;
 
 /** The repeated calls that take most time, wherever they are in the trace. Calls are client spans, and spans without
- * children. `TraceCalls` does the same for the command line and MCP. */
+ * children. `TraceOperations` does the same for the command line and MCP. */
 export function repeatsIn(trace: Trace): Repeat[] {
   const groups = new Map<number, number[]>();
   for (let place = 0; place < trace.count; place++) {

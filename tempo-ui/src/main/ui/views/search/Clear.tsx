@@ -52,7 +52,9 @@ function Confirmation({ tenant, onClose }: { tenant: string | undefined; onClose
       </h2>
       <p>
         {`These are all traces of ${tenant ? `the tenant ${visible(tenant)}` : 'this server'}, whatever the query and the time range. They cannot be restored. `}
-        {end === undefined ? 'New traces are kept.' : `Traces that begin after ${time(end)} are kept.`}
+        {end === undefined
+          ? 'Spans that arrive afterwards are kept.'
+          : `Traces that begin after ${time(end)} are kept.`}
       </p>
       {(failure ?? uncounted) !== undefined && <Problem failure={failure ?? uncounted} />}
       <form method="dialog">

@@ -20,6 +20,7 @@ import { withKnown } from './useSearch';
 const OTLP_HTTP_PORT = 4318;
 const DAY = 86400;
 const LOOK_AGAIN_MILLIS = 2000;
+const CURSOR_LASTS_MILLIS = 10_000;
 const ELSEWHERE = 10;
 /** If the server limits the range of a search, so many ranges are searched for the newest traces. */
 const MOST_RANGES = 60;
@@ -52,9 +53,9 @@ async function newestAnywhere(signal: AbortSignal): Promise<FoundTrace[]> {
   return found;
 }
 
-/** The traces that have just arrived, whatever their times. */
+/** The traces that have just arrived, whatever their times. The cursor 0 would find only those of the last minutes. */
 async function arrived(signal: AbortSignal): Promise<FoundTrace[]> {
-  const parameters = { q: withKnown(''), limit: ELSEWHERE, cursor: 0 };
+  const parameters = { q: withKnown(''), limit: ELSEWHERE, cursor: 1 };
   return (await askJson<SearchAnswer>('api/search', parameters, signal)).traces ?? [];
 }
 
@@ -82,9 +83,11 @@ export function NoResults({ view, range, onSpans }: { view: View; range: Range; 
       let traces = await newestAnywhere(signal);
       while (traces.length === 0 && !signal.aborted) {
         setReason({ kind: 'no spans', port: (await serverSettings()).otlpHttpPort ?? OTLP_HTTP_PORT });
+        const pausedAt = Date.now();
         await pause(LOOK_AGAIN_MILLIS);
-        // The server may be restarting.
-        traces = await arrived(signal).catch(() => []);
+        // While the tab was hidden, spans may have moved to blocks. The server may be restarting.
+        const search = Date.now() - pausedAt > CURSOR_LASTS_MILLIS ? newestAnywhere : arrived;
+        traces = await search(signal).catch(() => []);
       }
       if (signal.aborted) {
         return;

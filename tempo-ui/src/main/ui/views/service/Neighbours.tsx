@@ -1,5 +1,6 @@
 import { mapOf, type Edge } from '../../api/map';
 import { Problem, Warnings } from '../../parts/Parts';
+import { isNodeOf } from '../../parts/services';
 import { useAnswer } from '../../state/answer';
 import { Figures, Name } from '../map/CallCells';
 import type { PartProps } from './part';
@@ -12,10 +13,7 @@ export function Neighbours({ service, spans, range, view }: PartProps) {
     return failure === undefined ? null : <Problem failure={failure} part="No callers and dependencies" />;
   }
   const nodes = new Map(value.nodes.map((node) => [node.id, node]));
-  const isOwn = (id: string) => {
-    const { kind, name, condition } = nodes.get(id)!;
-    return kind === 'service' && (name === service || condition?.endsWith(` ${JSON.stringify(service)}`));
-  };
+  const isOwn = (id: string) => isNodeOf(service, nodes.get(id)!);
   const toDatabases = value.edges.filter(({ from, to }) => isOwn(from) && nodes.get(to)!.kind === 'database');
   const table = (title: string, edges: Edge[], end: 'from' | 'to') => (
     <section>

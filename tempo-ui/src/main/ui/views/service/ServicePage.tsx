@@ -9,7 +9,7 @@ import { CoarseIncidents, IncidentCard } from '../../parts/IncidentCard';
 import { Loading, OnlyTheLast, Problem, Service, Warnings } from '../../parts/Parts';
 import { serviceCondition } from '../../parts/services';
 import { Working } from '../../parts/Working';
-import { narrowed } from '../../query/conditions';
+import { narrowed, splitExclusion } from '../../query/conditions';
 import { RangeField } from '../../query/RangeField';
 import { stagesOf } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
@@ -27,6 +27,8 @@ export function ServicePage() {
   const { range, only } = useMeasurable(view, 0);
   const query = stagesOf(view.q ?? '').spans;
   const spans = narrowed(query, serviceCondition(service));
+  const { excluded, rest } = splitExclusion(query);
+  const filter = excluded ? `${rest} without ${excluded}`.trim() : query;
   const notes = useNotes([spans, since, start, end, view.tenant]);
   useEffect(() => {
     document.title = `${visible(service)} – tempo`;
@@ -39,7 +41,7 @@ export function ServicePage() {
         </h2>
         {query && (
           <span class="chip" title={visible(query)}>
-            <code>{visible(shortened(view.label ?? query, 60))}</code>
+            <code>{visible(shortened(view.label ?? filter, 60))}</code>
             <button type="button" aria-label="Remove this filter" onClick={() => change({ q: undefined })}>
               ×
             </button>

@@ -122,6 +122,19 @@ class ClockTest {
         }
     }
 
+    @Test
+    void aWaitingPageShowsASpanOfAWrongClock(Browser browser, @TempDir Path data) throws Exception {
+        try (RunningTempo own = new RunningTempo(data);
+                var _ = browser.visit(own.address("/ui/"))) {
+            browser.see("h1", "Waiting for the first span");
+            Shop shop = new Shop(1);
+            long start = Instant.now().plusSeconds(7200).toEpochMilli() * 1_000_000;
+            shop.root("attic", "Dust", start, 5).finish();
+            own.send(shop.request());
+            browser.see(".nothing", "in the future");
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {-9 * 24, 3})
     void theFirstPageShowsTracesOfAnotherTime(int hours, Browser browser, @TempDir Path data)
