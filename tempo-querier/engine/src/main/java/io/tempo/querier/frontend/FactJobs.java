@@ -78,9 +78,12 @@ public final class FactJobs {
                     tasks.computeIfAbsent(
                             queries.apply(one), query -> new FactTask(query, startNanos));
             String name =
-                    one.source() instanceof Scope.Partitions some
-                            ? some.name()
-                            : one.id().toString();
+                    switch (one.source()) {
+case Scope.Partitions some -> some.name();
+case Scope.Live live -> live.part().blockId().toString();
+case Scope.LocalBlock local -> local.part().blockId().toString();
+case Scope.StoredBlock stored -> stored.meta().blockId().toString();
+};
             Job job = new Job.Facts(one.tenant(), task, one.source());
             jobs.add(new PlannedJob(job, name, one.times().min(), one.times().max()));
         }

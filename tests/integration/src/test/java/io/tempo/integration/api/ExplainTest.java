@@ -89,6 +89,14 @@ class ExplainTest {
     }
 
     @Test
+    void diagnosisNamesABlockAsTraceQlDoes() throws Exception {
+        JsonNode diagnosis = client.json("/api/requests?explain=1" + window).path("explain");
+
+        assertThat(diagnosis.path("jobs").findValuesAsText("place"))
+                .contains(explain("{ status = error }", window).at("/jobs/places/0/place").asText());
+    }
+
+    @Test
     void saysWhatTheQueryDoes() throws Exception {
         JsonNode report =
                 explain(
