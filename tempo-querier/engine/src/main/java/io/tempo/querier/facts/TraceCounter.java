@@ -17,7 +17,7 @@ import java.util.List;
  * Counts traces, requests and errors, as far as the {@link CountSpec} of the table asks for each.
  * Not thread-safe.
  */
-public final class TraceCounter {
+final class TraceCounter {
     private static final int OUTCOMES = Outcome.values().length;
 
     private final CountTable countTable;
@@ -45,7 +45,7 @@ public final class TraceCounter {
      *
      * @param withErrorDetails see {@link CountTraces#withErrorDetails}
      */
-    public TraceCounter(
+    TraceCounter(
             CountTable countTable,
             ErrorCounts errors,
             StratumSizes strata,
@@ -62,7 +62,7 @@ public final class TraceCounter {
     }
 
     /** Counts one trace {@code weight} times, to make up for traces that are not read. */
-    public void add(CountedTrace trace, double weight) {
+    void add(CountedTrace trace, double weight) {
         TraceFacts facts = trace.facts();
         int row = trace.row();
         if (facts.isOnlyLogged(row)) {

@@ -79,11 +79,11 @@ public final class FactJobs {
                             queries.apply(one), query -> new FactTask(query, startNanos));
             String name =
                     switch (one.source()) {
-case Scope.Partitions some -> some.name();
-case Scope.Live live -> live.part().blockId().toString();
-case Scope.LocalBlock local -> local.part().blockId().toString();
-case Scope.StoredBlock stored -> stored.meta().blockId().toString();
-};
+                        case Scope.Partitions some -> some.name();
+                        case Scope.Live live -> live.part().blockId().toString();
+                        case Scope.LocalBlock local -> local.part().blockId().toString();
+                        case Scope.StoredBlock stored -> stored.meta().blockId().toString();
+                    };
             Job job = new Job.Facts(one.tenant(), task, one.source());
             jobs.add(new PlannedJob(job, name, one.times().min(), one.times().max()));
         }

@@ -66,7 +66,7 @@ public final class BlockSample implements Coverage {
     }
 
     /** Returns the blocks that are read only for the fragments of split traces. */
-    public List<SourceSlice> neighbours() {
+    List<SourceSlice> neighbours() {
         return neighbours;
     }
 
@@ -88,7 +88,7 @@ public final class BlockSample implements Coverage {
     }
 
     /** Returns how the counts of a counted source are scaled up, in the steps of a plan. */
-    public Expansion expansionOf(SourceId source, CountSpec spec) {
+    Expansion expansionOf(SourceId source, CountSpec spec) {
         List<SourceSlice> blocks = represented.getOrDefault(source, List.of());
         if (blocks.size() <= 1) {
             return Expansion.NONE;

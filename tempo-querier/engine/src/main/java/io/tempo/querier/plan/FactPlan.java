@@ -1,5 +1,7 @@
 package io.tempo.querier.plan;
 
+import io.tempo.core.counts.CountSpec;
+import io.tempo.core.counts.Expansion;
 import io.tempo.core.split.SourceId;
 import io.tempo.querier.facts.join.JoinedTrace;
 import io.tempo.querier.facts.scan.ReadWindow;
@@ -60,6 +62,11 @@ public record FactPlan(
     /** Returns the factor for a split trace, which counts in only one of its sources. */
     public double weightOf(JoinedTrace trace) {
         return samplesBlocks() ? weightOf(trace.countedSource()) : 1;
+    }
+
+    /** Returns how the counts of a source whose weight is not 0 are scaled up, step by step. */
+    public Expansion expansionOf(SourceId source, CountSpec spec) {
+        return sample().map(sample -> sample.expansionOf(source, spec)).orElse(Expansion.NONE);
     }
 
     /** Guesses from their metas how many traces the sources have in the time range. */

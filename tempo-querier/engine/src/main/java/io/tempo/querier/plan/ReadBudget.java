@@ -37,6 +37,12 @@ public record ReadBudget(
             new ReadBudget(
                     20_000_000, 2_000_000, 250_000, 20_000, 10_000, 2_000, 100_000, 16L << 30);
 
+    /**
+     * A search joins before it scans after this many rounds. If consumers lag behind a queue, every
+     * matching trace turns out older once it is joined, so further rounds would each add few.
+     */
+    static final int ROUNDS_AFTER_SCAN = 2;
+
     // TraceQL with the hint scan_traces
 
     /** Of a request's 500 jobs, this leaves room for bursts, and to join and read the matches. */

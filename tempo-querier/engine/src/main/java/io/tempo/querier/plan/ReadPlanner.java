@@ -40,12 +40,6 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
             new ReadPlanner(SourceStatistics.NONE, ReadBudget.DEFAULT);
 
     /**
-     * Behind a queue's backlog every match ranks lower once it is joined, so later rounds join
-     * first.
-     */
-    private static final int ROUNDS_AFTER_SCAN = 2;
-
-    /**
      * Plans a round of a search. A search has further rounds if traces rank lower or no longer
      * match once they are joined.
      *
@@ -77,7 +71,7 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
         // Finding the split traces of a subset would read all blocks.
         boolean joinsAfter =
                 coverage instanceof Coverage.Subset
-                        || (ranksByFragments && earlier.size() < ROUNDS_AFTER_SCAN);
+                        || (ranksByFragments && earlier.size() < ReadBudget.ROUNDS_AFTER_SCAN);
         return new TraceQlPlan(
                 choice.scans(), scans.size(), coverage, joinsAfter ? AFTER_SCAN : BEFORE_SCAN);
     }
@@ -257,19 +251,15 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
 
     private double tracesIn(List<SourceSlice> sources, ReadWindow time, long limit)
             throws MissingStatistics {
-        return statistics.sizeIn(
-                sources,
-                Range.closed(time.startSecond(), time.endSecond()),
-                SourceSizes::tracesOf,
-                limit);
+        return statistics.sizeIn(sources, secondsIn(time), SourceSizes::tracesOf, limit);
     }
 
     private double sizeIn(List<SourceSlice> sources, ReadWindow time, long limit)
             throws MissingStatistics {
-        return statistics.sizeIn(
-                sources,
-                Range.closed(time.startSecond(), time.endSecond()),
-                SourceSizes::sizeOf,
-                limit);
+        return statistics.sizeIn(sources, secondsIn(time), SourceSizes::sizeOf, limit);
+    }
+
+    private static Range<Long> secondsIn(ReadWindow time) {
+        return Range.closed(time.startSecond(), time.endSecond());
     }
 }

@@ -56,7 +56,7 @@ import java.util.stream.LongStream;
  */
 public final class FilteredTraces {
     /** The warning to show when traces were sampled before they were stored. */
-    public static final String THRESHOLDS =
+    private static final String THRESHOLDS =
             "These traces were sampled before they were stored. Counts and shares are estimates for"
                     + " all requests, weighted by the threshold in the trace state.";
 
@@ -270,9 +270,7 @@ public final class FilteredTraces {
                     if (!readPlan().samplesBlocks()) {
                         all.add(answer);
                     } else if (readPlan().weightOf(source.id()) > 0) {
-                        all.add(
-                                answer,
-                                readPlan().sample().orElseThrow().expansionOf(source.id(), spec));
+                        all.add(answer, readPlan().expansionOf(source.id(), spec));
                     }
                     if (filter != null) {
                         filter.add(answer.list());
@@ -317,7 +315,7 @@ public final class FilteredTraces {
                         traces.build()
                                 .mapToObj(joined::get)
                                 .forEach(own.counter(choice, withErrorDetails)::add);
-                        all.add(own, readPlan().sample().orElseThrow().expansionOf(source, spec));
+                        all.add(own, readPlan().expansionOf(source, spec));
                     }
                 });
     }
@@ -532,10 +530,7 @@ public final class FilteredTraces {
                     } else if (weight > 0) {
                         spans.add(
                                 answer.countTable(),
-                                readPlan()
-                                        .sample()
-                                        .orElseThrow()
-                                        .expansionOf(source.id(), query.spec()));
+                                readPlan().expansionOf(source.id(), query.spec()));
                     }
                     calls.add(answer.calls(), weight);
                     boundarySpans.add(JoinedSplitTraces.sourceOf(source, answer.fragments()));
