@@ -86,8 +86,8 @@ final class FactRun {
 
     void visit(RecentPart part, Function<LivePart, List<SegmentSlice>> pieces) {
         ReadWindow window = question.window();
-        if (part.endNanos() / SECOND < window.startSecond() - window.reachSeconds()
-                || part.startNanos() / SECOND > window.endSecond() + window.reachSeconds()) {
+        if (part.endNanos() / SECOND < window.startSecond() - window.marginSeconds()
+                || part.startNanos() / SECOND > window.endSecond() + window.marginSeconds()) {
             return;
         }
         switch (part.readable()) {

@@ -56,7 +56,7 @@ final class PlanJson {
         node.put("data", window.onlyErrors() ? "facts of errors" : "facts");
         node.put("start", Instant.ofEpochSecond(window.startSecond()).toString());
         node.put("end", Instant.ofEpochSecond(window.endSecond()).toString());
-        node.put("marginSeconds", window.reachSeconds());
+        node.put("marginSeconds", window.marginSeconds());
         node.put("sources", plan.sources().size());
         node.put("estimatedTraces", Math.round(plan.traces()));
         node.put("share", window.share());

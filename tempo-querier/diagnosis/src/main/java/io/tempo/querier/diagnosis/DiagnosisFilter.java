@@ -110,14 +110,14 @@ public record DiagnosisFilter(String query, long startSeconds, long endSeconds) 
     }
 
     /**
-     * Selects all traces in a time range, widened by {@link ReadWindow#reachSeconds} at both ends
+     * Selects all traces in a time range, widened by {@link ReadWindow#marginSeconds} at both ends
      * so that it includes the earlier and later spans of its traces.
      */
     public static DiagnosisFilter around(ReadWindow window) {
         return new DiagnosisFilter(
                 ALL,
-                Math.max(0, window.startSecond() - window.reachSeconds()),
-                Math.min(CountSpec.MAX_SECOND, window.endSecond() + window.reachSeconds()));
+                Math.max(0, window.startSecond() - window.marginSeconds()),
+                Math.min(CountSpec.MAX_SECOND, window.endSecond() + window.marginSeconds()));
     }
 
     /**

@@ -87,7 +87,7 @@ public final class FactQueryCodec {
             case LIST_MATCHING_TRACES -> query(message.getListMatchingTraces());
             case FIND_SPAN_IDS ->
                     new FindSpanIds(
-                            extent(message.getFindSpanIds().getExtent()),
+                            window(message.getFindSpanIds().getExtent()),
                             keys(message.getFindSpanIds().getTracesList()),
                             keys(message.getFindSpanIds().getSpansList()));
             case QUERY_NOT_SET ->
@@ -163,7 +163,7 @@ public final class FactQueryCodec {
         return RowsMessages.Extent.newBuilder()
                 .setStartSecond(window.startSecond())
                 .setEndSecond(window.endSecond())
-                .setReachSeconds(window.reachSeconds())
+                .setReachSeconds(window.marginSeconds())
                 .setShare(window.share())
                 .setOnlyErrors(window.onlyErrors())
                 .build();
@@ -205,12 +205,12 @@ public final class FactQueryCodec {
     }
 
     static ListOrphans query(RowsMessages.ListOrphansQuery message) {
-        return new ListOrphans(extent(message.getExtent()), message.getWithRoots());
+        return new ListOrphans(window(message.getExtent()), message.getWithRoots());
     }
 
     static ReadFragments query(RowsMessages.ReadFragmentsQuery message) {
         return new ReadFragments(
-                extent(message.getExtent()),
+                window(message.getExtent()),
                 KeyBloomFilter.of(message.getSplit()),
                 KeyBloomFilter.of(message.getWithErrors()),
                 KeyBloomFilter.of(message.getParents()));
@@ -258,7 +258,7 @@ public final class FactQueryCodec {
                 message.getLimit());
     }
 
-    private static ReadWindow extent(RowsMessages.Extent message) {
+    private static ReadWindow window(RowsMessages.Extent message) {
         return new ReadWindow(
                 message.getStartSecond(),
                 message.getEndSecond(),
@@ -269,7 +269,7 @@ public final class FactQueryCodec {
 
     static SelectedTraces selection(RowsMessages.Selection message) {
         return new SelectedTraces(
-                extent(message.getExtent()),
+                window(message.getExtent()),
                 message.getFilter(),
                 KeyBloomFilter.of(message.getSplit()),
                 keys(message.getSelectedList()),

@@ -325,7 +325,7 @@ final class BlockSampler {
             if (!counted.contains(source.id())) {
                 continue;
             }
-            var reach = SourceSizes.secondsOf(source, window.reachSeconds());
+            var reach = SourceSizes.secondsOf(source, window.marginSeconds());
             for (int direction : List.of(-1, 1)) {
                 int next = at + direction;
                 while (next >= 0

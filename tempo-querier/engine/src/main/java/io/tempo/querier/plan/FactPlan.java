@@ -96,7 +96,7 @@ public record FactPlan(
 
     /** Returns whether spans are looked for as far outside the range as a search does. */
     public boolean hasFullMargin() {
-        return window.reachSeconds() == ReadBudget.MARGINS.getFirst();
+        return window.marginSeconds() == ReadBudget.MARGINS.getFirst();
     }
 
     /**
@@ -109,7 +109,7 @@ public record FactPlan(
                 withNeighbours ? sources : sample().map(BlockSample::counted).orElse(sources);
         List<SourceSlice> slices = new ArrayList<>();
         for (SourceSlice source :
-                SourceSizes.near(read, part, withNeighbours ? part.reachSeconds() : 0)) {
+                SourceSizes.near(read, part, withNeighbours ? part.marginSeconds() : 0)) {
             int groups = SourceSizes.rowGroupsOf(source);
             // The traces with errors are so few that one job reads those of a whole block.
             if (groups <= 1 || isRowGroup(source.source()) || part.onlyErrors()) {

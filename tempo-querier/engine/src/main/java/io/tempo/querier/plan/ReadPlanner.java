@@ -167,7 +167,7 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
 
     private JoinStrategy joinOf(List<SourceSlice> sources, ReadWindow window)
             throws MissingStatistics {
-        double traces = window.share() * traces(sources, window, window.reachSeconds());
+        double traces = window.share() * traces(sources, window, window.marginSeconds());
         int wanted = (int) Math.min(sources.size(), traces / (double) budget.tracesPerJoin());
         List<SourceSlice> blocks =
                 sources.stream().filter(one -> one.stored().isPresent()).toList();
@@ -191,7 +191,7 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
     public FactPlan errors(FactPlan all) {
         ReadWindow time = all.window();
         ReadWindow window =
-                new ReadWindow(time.startSecond(), time.endSecond(), time.reachSeconds(), 1, true);
+                new ReadWindow(time.startSecond(), time.endSecond(), time.marginSeconds(), 1, true);
         if (!(all.coverage() instanceof BlockSample sample)) {
             return FactPlan.of(window, all.sources(), IN_FRONTEND);
         }

@@ -463,7 +463,7 @@ public final class FilteredTraces {
     }
 
     /**
-     * As the other {@code routes}, estimated from the traces of {@code sample}, which is the extent
+     * As the other {@code routes}, estimated from the traces of {@code sample}, which is the window
      * of {@link #choice} with a smaller share.
      */
     public SeriesList routes(int stepSeconds, ReadWindow sample) throws InterruptedException {

@@ -8,13 +8,13 @@ import java.util.function.IntPredicate;
 /**
  * Describes which traces a diagnosis reads. Times are Unix seconds, and both ends are included.
  *
- * @param reachSeconds how far before and after the range to look for further spans of its traces
+ * @param marginSeconds how far before and after the range to look for further spans of its traces
  * @param share the share of each block's traces to read; less than 1 if the range is too large to
  *     read completely
  * @param onlyErrors whether to read a trace only in the row groups in which it has errors
  */
 public record ReadWindow(
-        long startSecond, long endSecond, long reachSeconds, double share, boolean onlyErrors) {
+        long startSecond, long endSecond, long marginSeconds, double share, boolean onlyErrors) {
     /** Returns all traces of a time range, without their spans in blocks outside of it. */
     public static ReadWindow of(long startSecond, long endSecond) {
         return new ReadWindow(startSecond, endSecond, 0, 1, false);
@@ -22,13 +22,13 @@ public record ReadWindow(
 
     /** Returns a copy for a shorter time range, which must lie within this one. */
     public ReadWindow during(long start, long end) {
-        return new ReadWindow(start, end, reachSeconds, share, onlyErrors);
+        return new ReadWindow(start, end, marginSeconds, share, onlyErrors);
     }
 
     /** Returns a copy that looks at most this many seconds beyond its time range. */
     public ReadWindow reachingAtMost(long seconds) {
         return new ReadWindow(
-                startSecond, endSecond, Math.min(reachSeconds, seconds), share, onlyErrors);
+                startSecond, endSecond, Math.min(marginSeconds, seconds), share, onlyErrors);
     }
 
     /**
@@ -42,7 +42,7 @@ public record ReadWindow(
 
     /** Returns a copy that reads another share of the traces. */
     public ReadWindow withShare(double other) {
-        return new ReadWindow(startSecond, endSecond, reachSeconds, other, onlyErrors);
+        return new ReadWindow(startSecond, endSecond, marginSeconds, other, onlyErrors);
     }
 
     public TraceFacts rowsOf(FactSource source) throws IOException {
@@ -51,7 +51,7 @@ public record ReadWindow(
 
     /**
      * Returns a test that tells by its row number whether a trace is read. The trace must lie
-     * within {@link #reachSeconds} of the time range. If only a share of all traces is read, it
+     * within {@link #marginSeconds} of the time range. If only a share of all traces is read, it
      * must also be in that sample. Random trace ids decide this, so that all blocks with spans of
      * one trace agree; with other ids, each block reads its first traces.
      */
@@ -71,7 +71,7 @@ public record ReadWindow(
     }
 
     private boolean isNear(TraceFacts facts, int row) {
-        return facts.overlaps(row, startSecond - reachSeconds, endSecond + reachSeconds);
+        return facts.overlaps(row, startSecond - marginSeconds, endSecond + marginSeconds);
     }
 
     public boolean has(TraceFacts facts, int row) {

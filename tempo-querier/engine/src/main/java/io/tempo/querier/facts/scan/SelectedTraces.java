@@ -29,7 +29,7 @@ public record SelectedTraces(
         return new SelectedTraces(window, "", split, new HashIndex(0), 1);
     }
 
-    /** Returns this selection for some of the traces of its extent. */
+    /** Returns this selection for some of the traces of its window. */
     public SelectedTraces in(ReadWindow part) {
         return new SelectedTraces(part, filter, split, selected, splitWeight);
     }
