@@ -221,7 +221,7 @@ final class NewBlocksTest {
     }
 
     @Test
-    void rollupsAnswerExtrapolatedCountsOnlyInBlocksWithoutThresholds() throws Exception {
+    void rollupsAnswerExtrapolatedCounts() throws Exception {
         IndexKit kit = new IndexKit();
         for (String state : List.of("", "ot=th:c")) {
             TestSpans spans = new TestSpans();
@@ -235,7 +235,7 @@ final class NewBlocksTest {
                             server,
                             "{ } | count_over_time() with (extrapolate=true, exemplars=false)");
             assertThat(Arrays.stream(answer.series().getFirst().values()).sum()).isEqualTo(1 + 4);
-            assertThat(answer.work().work().spans()).isEqualTo(1);
+            assertThat(answer.work().work().spans()).isZero();
         }
     }
 
