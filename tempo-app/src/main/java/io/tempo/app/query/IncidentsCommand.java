@@ -56,9 +56,7 @@ final class IncidentsCommand extends SelectionCommand {
                 "from %s, %s; %sid %s"
                         .formatted(
                                 time(incident.path("startUnixMs"), terminal),
-                                incident.path("ongoing").asBoolean()
-                                        ? "ongoing"
-                                        : "until " + time(incident.path("endUnixMs"), terminal),
+                                end(incident, terminal),
                                 // Older servers send no severity.
                                 incident.has("severity")
                                         ? incident.path("severity").asText() + "; "
@@ -86,6 +84,14 @@ final class IncidentsCommand extends SelectionCommand {
             lines.add("example: trace " + incident.at("/example/traceID").asText());
         }
         return lines;
+    }
+
+    private static String end(JsonNode incident, Terminal terminal) {
+        String end = time(incident.path("endUnixMs"), terminal);
+        if (incident.path("withoutTraffic").asBoolean()) {
+            return "few or no requests since " + end;
+        }
+        return incident.path("ongoing").asBoolean() ? "ongoing" : "until " + end;
     }
 
     private static String time(JsonNode unixMillis, Terminal terminal) {

@@ -66,6 +66,16 @@ class RenderingTest {
     }
 
     @Test
+    void anIncidentWithoutTrafficHasNotEnded() throws Exception {
+        String answer = "{\"incidents\": [{\"endUnixMs\": 60000, \"withoutTraffic\": true}]}";
+        StringWriter text = new StringWriter();
+
+        new IncidentsCommand().show(new JsonMapper().readTree(answer), WIDE, new PrintWriter(text));
+
+        assertThat(text.toString()).contains("few or no requests since").doesNotContain("until");
+    }
+
+    @Test
     void tracesOfASearch() throws Exception {
         assertRendered("search.json", "search.txt", WIDE, search(false, WIDE));
     }

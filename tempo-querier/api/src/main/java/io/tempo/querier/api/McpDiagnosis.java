@@ -1,5 +1,6 @@
 package io.tempo.querier.api;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.querier.api.mcp.Tool;
@@ -120,6 +121,12 @@ final class McpDiagnosis {
                                 ? api.incident(
                                         parameters.with("id", arguments.get(INCIDENT)), caller)
                                 : api.incidents(parameters, caller));
+        for (JsonNode one : answer.path("incidents")) {
+            if (one.path("withoutTraffic").asBoolean()) {
+                ((ObjectNode) one)
+                        .put("state", "not seen to recover: its end is when the requests stopped");
+            }
+        }
         McpForm form = McpForm.SHORT.unlessIn(arguments);
         if (form == McpForm.SHORT) {
             // The text says all of these.
