@@ -78,6 +78,8 @@ public final class Conventions {
 
     public static final List<String> RPC_SYSTEM = List.of("rpc.system.name", "rpc.system");
 
+    public static final List<String> HTTP_METHOD = List.of("http.request.method", "http.method");
+
     public static final List<String> HTTP_STATUS =
             List.of("http.response.status_code", "http.status_code");
 

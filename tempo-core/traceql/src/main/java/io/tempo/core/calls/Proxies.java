@@ -7,6 +7,7 @@ import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.Conventions;
 import io.tempo.core.names.Infrastructure;
 import io.tempo.core.names.NameList;
 import io.tempo.core.traceql.SpanKind;
@@ -35,6 +36,8 @@ public final class Proxies {
     private final IntUnaryOperator byNode;
     private final IntUnaryOperator byUpstream;
     private final IntUnaryOperator byDirection;
+    private final NameList locations = new NameList();
+    private final IntUnaryOperator paths;
 
     /** Null until it is needed. */
     private IntUnaryOperator bySpanName;
@@ -59,6 +62,16 @@ public final class Proxies {
         byDirection =
                 names.attribute(
                         table, AttributeScope.SPAN, Infrastructure.DIRECTION, Proxies::ofDirection);
+        paths =
+                locations.attribute(
+                        table,
+                        AttributeScope.SPAN,
+                        Conventions.PATH,
+                        target -> asLocation(target.split("\\?", 2)[0]));
+    }
+
+    private static String asLocation(String name) {
+        return Infrastructure.isProxySpan(name) ? name : "";
     }
 
     private static String roleIf(boolean condition, ProxyRole role) {
@@ -137,16 +150,15 @@ public final class Proxies {
         if (bySpanName == null) {
             long[] kinds = table.numbers(NumberField.SPAN_KIND);
             StringColumn sent = table.strings(StringField.SPAN_NAME);
-            IntUnaryOperator byName =
-                    names.mapping(
-                            sent.strings(),
-                            name -> roleIf(Infrastructure.isProxySpan(name), ProxyRole.GATEWAY));
+            IntUnaryOperator byName = locations.mapping(sent.strings(), Proxies::asLocation);
             bySpanName =
                     one ->
                             kinds[one] == SpanKind.SERVER.code()
                                     ? byName.applyAsInt(sent.ids()[one])
                                     : NONE;
         }
-        return bySpanName.applyAsInt(span) != NONE;
+        // A name that is the request's whole path is an application's route.
+        int location = bySpanName.applyAsInt(span);
+        return location != NONE && location != paths.applyAsInt(span);
     }
 }

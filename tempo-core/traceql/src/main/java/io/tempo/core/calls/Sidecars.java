@@ -82,7 +82,9 @@ public record Sidecars(int[] callers, BitSet skipped) {
         if ((below & (isInbound ? APPLICATION_BELOW : APPLICATION_BELOW | INBOUND_BELOW)) != 0) {
             return isInbound || caller >= 0;
         }
+        // Applications have such names too, as thanos-sidecar has.
         return caller >= 0
+                && spans.role(span) != ProxyRole.SIDECAR
                 && spans.is(caller, SpanKind.CLIENT)
                 && spans.outcome(span) != SpanOutcome.FAILED
                 && (below & HIDDEN_APPLICATION_BELOW) == 0;

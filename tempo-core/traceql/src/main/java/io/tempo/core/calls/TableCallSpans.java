@@ -9,18 +9,30 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
+import io.tempo.core.model.AttributeScope;
+import io.tempo.core.model.Conventions;
 import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.names.NameList;
 import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.traceql.SpanKind;
 
+import java.util.List;
 import java.util.function.IntFunction;
+import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** The spans of a table. Columns are read when they are first needed. Not thread-safe. */
 final class TableCallSpans implements CallSpans {
 
     private static final byte CALL = 1;
     private static final byte STEP = 2;
+
+    /** A span with one of these attributes is a call, even if it is named like a step. */
+    private static final List<String> OF_CALLS =
+            Stream.of(Conventions.HTTP_METHOD, Conventions.HTTP_STATUS, Conventions.RPC_SYSTEM)
+                    .flatMap(List::stream)
+                    .toList();
 
     private final TraceTable table;
     private final long[] kinds;
@@ -29,6 +41,7 @@ final class TableCallSpans implements CallSpans {
     private final Supplier<TargetReader> targets;
     private IntFunction<SpanOutcome> outcomes;
     private StringColumn names;
+    private IntUnaryOperator protocols;
 
     /** Two entries for each name, for spans without and with an error; 0 until it is needed. */
     private byte[] steps;
@@ -86,6 +99,7 @@ final class TableCallSpans implements CallSpans {
         if (names == null) {
             names = table.strings(StringField.SPAN_NAME);
             steps = new byte[2 * names.strings().size()];
+            protocols = new NameList().attribute(table, AttributeScope.SPAN, OF_CALLS, _ -> "call");
         }
         int name = names.ids()[span];
         boolean hasError = outcome(span) != SpanOutcome.OK;
@@ -93,7 +107,7 @@ final class TableCallSpans implements CallSpans {
         if (steps[at] == 0) {
             steps[at] = Calls.isStep(names.strings().text(name), hasError) ? STEP : CALL;
         }
-        return steps[at] == STEP;
+        return steps[at] == STEP && protocols.applyAsInt(span) == NameList.NONE;
     }
 
     @Override

@@ -57,7 +57,8 @@ public final class Infrastructure {
             Pattern.compile("(HTTP )?(POST|PUT|PATCH|DELETE)\\b");
 
     private static final Pattern SIDECAR_SERVICE =
-            Pattern.compile("(?i)(^|[-_.])(linkerd2?-proxy|istio-proxy|daprd|sidecar)($|[-_.])");
+            Pattern.compile(
+                    "(?i)(^|[-_.])((linkerd2?|istio|sidecar)-proxy|daprd|sidecar(?![-_]))($|[-_.])");
 
     private static final Pattern GATEWAY_SERVICE = Pattern.compile("(?i)gateway|ingress|egress");
 
@@ -69,16 +70,19 @@ public final class Infrastructure {
 
     /** The names that proxies give to all requests of a listener or a location. */
     private static final Pattern PROXY_SPAN =
-            Pattern.compile("ingress( .*)?|EntryPoint|/|/\\S*/|([A-Z]+ )?\\S*/(\\*+|\\{\\*\\S*})");
+            Pattern.compile(
+                    "ingress( .*)?|EntryPoint|/|/[^\\s{<:]*/|([A-Z]+"
+                        + " )?\\S*/(\\*+|\\{\\*[^/\\s]*})");
 
     private static final Pattern ROUTE_SPAN = Pattern.compile("[A-Z]+ /\\S*[^/\\s]");
 
     /** Of Istio, Consul, App Mesh and Kuma. */
     private static final Pattern INBOUND =
-            Pattern.compile("inbound([|:]|$)|local_app|cds_ingress_");
+            Pattern.compile("inbound([|:]|$)|local_app|cds_ingress_|InboundPassthrough");
 
     private static final Pattern OUTBOUND =
-            Pattern.compile("outbound([|:]|$)|.*\\.consul$|cds_egress_");
+            Pattern.compile(
+                    "outbound([|:]|$)|.*\\.consul$|cds_egress_|(Passthrough|BlackHole)Cluster");
 
     /** Of Node.js, Go's httptrace, .NET and Kong. */
     private static final Pattern NETWORK_STEP =
@@ -113,8 +117,13 @@ public final class Infrastructure {
     /** Whether the name of a span or operation has such a path, or is gRPC's health check. */
     public static boolean isProbeName(String name) {
         String path = name.substring(name.lastIndexOf(' ') + 1);
-        return PROBE_RPC.matcher(name).find()
+        return isHealthRpc(name)
                 || ((name.startsWith("GET ") || name.contains("/")) && isProbePath(path));
+    }
+
+    /** Whether a name or a path is that of gRPC's health check. */
+    public static boolean isHealthRpc(String name) {
+        return PROBE_RPC.matcher(name).find();
     }
 
     /** Whether a name begins with an HTTP method that probes do not use. */

@@ -52,6 +52,8 @@ class RealTrafficTest {
                 server("shop", 1).named("GET /actuator/health/readiness"),
                 server("shop", 1).named("GET").with("url.path", "/metrics"),
                 server("shop", 1).named("grpc.health.v1.Health/Check"),
+                server("shop", 1).named("/grpc.health.v1.Health/Check").with("http.method", "POST"),
+                server("shop", 1).named("POST /grpc.health.v1.Health/Check"),
                 ingress(server("shop", 1).named("GET /ready").failing("not ready")));
     }
 
@@ -70,6 +72,11 @@ class RealTrafficTest {
                         .named("GET /cart"),
                 server("shop", 1).named("GET /patients/{id}/health"),
                 server("shop", 1).named("POST /metrics"),
+                server("shop", 1).named("/metrics").with("http.method", "POST"),
+                server("shop", 1)
+                        .named("logs.Pusher/Push")
+                        .with("rpc.system", "grpc")
+                        .with("user_agent.original", "Alloy/v1.9.0 grpc-go/1.72.0"),
                 server("shop", 1).named("GET /live").with("user_agent.original", "Mozilla/5.0"));
     }
 
@@ -221,6 +228,35 @@ class RealTrafficTest {
                                 .with("server.address", "bank")
                                 .failing("no"),
                         "web > external:bank: 4 of 4"),
+                map(
+                        client("web", 1)
+                                .named("stripe.connect")
+                                .with("server.address", "bank")
+                                .with("http.status_code", "200"),
+                        "web > external:bank: 0 of 4"),
+                map(
+                        client("web", 1)
+                                .named("dns.Resolver/Lookup")
+                                .with("server.address", "names")
+                                .with("rpc.system", "grpc"),
+                        "web > external:names: 0 of 4"),
+                map(client("web", 1, server("thanos-sidecar", 1)), "web > thanos-sidecar: 0 of 4"),
+                map(
+                        client("web", 1, server("sidecar-injector", 1, server("orders", 1))),
+                        "sidecar-injector > orders: 0 of 4",
+                        "web > sidecar-injector: 0 of 4"),
+                map(
+                        client("web", 1, server("orders-sidecar", 1, server("orders", 1))),
+                        "web > orders: 0 of 4"),
+                map(
+                        client(
+                                        "web",
+                                        1,
+                                        client("web.shop", 1)
+                                                .with("node_id", "sidecar~10.0.0.1~web")
+                                                .with("upstream_cluster", "PassthroughCluster"))
+                                .with("server.address", "bank"),
+                        "web > external:bank: 0 of 4"),
                 map(checkout("web").failing("timeout"), "web > database:postgresql: 4 of 4"),
                 map(
                         client("web", 1)
@@ -280,6 +316,13 @@ class RealTrafficTest {
                         "nginx in GET /basket"),
                 Arguments.of(ingress(), "nginx in /"),
                 Arguments.of(ingress(failed).named("POST /orders"), "shop in POST /orders"),
+                Arguments.of(
+                        server("web", 1, failed).named("/cart/").with("url.path", "/cart/"),
+                        "shop in /cart/"),
+                Arguments.of(server("web", 1, failed).named("/cart/{id}/"), "shop in /cart/{id}/"),
+                Arguments.of(
+                        server("edge", 1, failed).named("/").with("url.path", "/basket"),
+                        "shop in GET /basket"),
                 Arguments.of(server("web", 1, failed).named("GET /"), "shop in GET /"));
     }
 

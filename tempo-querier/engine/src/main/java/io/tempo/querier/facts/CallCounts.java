@@ -418,8 +418,7 @@ public final class CallCounts {
     private static boolean answers(SpanDimensions child, SpanDimensions parent) {
         return !child.service().equals(parent.service())
                 || ((child.kind() == SpanKind.SERVER
-                                || (child.kind() == SpanKind.CLIENT
-                                        && !Calls.isStep(child.operation(), child.hasError())))
+                                || (child.kind() == SpanKind.CLIENT && !child.isStep()))
                         && (child.hasError() || !parent.hasError()));
     }
 

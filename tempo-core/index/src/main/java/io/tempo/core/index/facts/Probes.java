@@ -24,10 +24,12 @@ import java.util.stream.Stream;
 final class Probes {
 
     private static final String PROBE = "probe";
+    private static final String HEALTH_RPC = "health RPC";
     private static final String OTHER = "other";
 
     /** What the name of an operation says. */
     private enum Name {
+        HEALTH_RPC,
         PROBE,
         ROUTE,
         NO_ROUTE,
@@ -37,10 +39,13 @@ final class Probes {
     private final OperationNamer operations;
     private final NameList names = new NameList();
     private final int probe = names.idOf(PROBE);
+    private final int healthRpc = names.idOf(HEALTH_RPC);
     private final List<Name> byOperation = new ArrayList<>();
     private final boolean mayHaveAgents;
     private final IntUnaryOperator agents;
     private final IntUnaryOperator paths;
+    private final IntUnaryOperator writes;
+    private final IntUnaryOperator rpcSystems;
 
     Probes(TraceTable table, OperationNamer operations) {
         this.operations = operations;
@@ -60,6 +65,14 @@ final class Probes {
                         AttributeScope.SPAN,
                         Stream.concat(Conventions.PATH.stream(), Conventions.URL.stream()).toList(),
                         Probes::ofPath);
+        writes =
+                names.attribute(
+                        table,
+                        AttributeScope.SPAN,
+                        Conventions.HTTP_METHOD,
+                        method -> Infrastructure.isWrite(method) ? OTHER : "");
+        rpcSystems =
+                names.attribute(table, AttributeScope.SPAN, Conventions.RPC_SYSTEM, _ -> OTHER);
     }
 
     private static boolean hasAgent(ByteStrings texts) {
@@ -76,6 +89,9 @@ final class Probes {
     }
 
     private static String ofPath(String target) {
+        if (Infrastructure.isHealthRpc(target)) {
+            return HEALTH_RPC;
+        }
         return Infrastructure.isProbePath(target) ? PROBE : OTHER;
     }
 
@@ -91,13 +107,18 @@ final class Probes {
         if (name == Name.WRITE) {
             return false;
         }
-        if (mayHaveAgents && agents.applyAsInt(span) == probe) {
-            return true;
-        }
-        return !lacksCaller
-                && (name == Name.PROBE
-                        || ((isProxy || name == Name.NO_ROUTE) && paths.applyAsInt(span) == probe))
-                && agents.applyAsInt(span) == NONE;
+        int path = isProxy || name == Name.NO_ROUTE ? paths.applyAsInt(span) : NONE;
+        boolean isHealthRpc = name == Name.HEALTH_RPC || path == healthRpc;
+        boolean looksLikeProbe =
+                (mayHaveAgents && agents.applyAsInt(span) == probe)
+                        || (!lacksCaller
+                                && (isHealthRpc || name == Name.PROBE || path == probe)
+                                && agents.applyAsInt(span) == NONE);
+        // The agents that scrape also push, which is the work of the services that receive it.
+        return looksLikeProbe
+                && (isHealthRpc
+                        || (writes.applyAsInt(span) == NONE
+                                && rpcSystems.applyAsInt(span) == NONE));
     }
 
     private Name nameOf(int span) {
@@ -112,6 +133,9 @@ final class Probes {
     }
 
     private static Name classify(String operation) {
+        if (Infrastructure.isHealthRpc(operation)) {
+            return Name.HEALTH_RPC;
+        }
         if (Infrastructure.isWrite(operation)) {
             return Name.WRITE;
         }

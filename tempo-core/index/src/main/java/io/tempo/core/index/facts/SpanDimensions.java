@@ -1,5 +1,6 @@
 package io.tempo.core.index.facts;
 
+import io.tempo.core.calls.Calls;
 import io.tempo.core.calls.ProxyRole;
 import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.model.SpanOutcome;
@@ -73,6 +74,11 @@ public record SpanDimensions(
      */
     public boolean isEntry() {
         return isRoot || kind == SpanKind.SERVER || kind == SpanKind.CONSUMER;
+    }
+
+    /** Returns whether client spans of this type are only steps; see {@link Calls#isStep}. */
+    public boolean isStep() {
+        return call == null && Calls.isStep(operation, hasError());
     }
 
     /** Returns whether the service map counts the spans as requests to their service. */

@@ -5,7 +5,6 @@ import com.google.common.collect.Iterables;
 import io.tempo.core.calls.CallFinder;
 import io.tempo.core.calls.CallSpans;
 import io.tempo.core.calls.CallTarget;
-import io.tempo.core.calls.Calls;
 import io.tempo.core.calls.ProxyRole;
 import io.tempo.core.index.facts.SpanDimensions;
 import io.tempo.core.model.SpanOutcome;
@@ -153,7 +152,7 @@ public final class JoinedCalls implements CallSpans {
 
     @Override
     public boolean isStep(int span) {
-        return Calls.isStep(type(span).operation(), type(span).hasError());
+        return type(span).isStep();
     }
 
     @Override
