@@ -71,8 +71,8 @@ public final class Infrastructure {
     /** The names that proxies give to all requests of a listener or a location. */
     private static final Pattern PROXY_SPAN =
             Pattern.compile(
-                    "ingress( .*)?|EntryPoint|/|/[^\\s{<:]*/|([A-Z]+"
-                        + " )?\\S*/(\\*+|\\{\\*[^/\\s]*})");
+                    "ingress( .*)?|EntryPoint|/|/[^\\s{<:]*/"
+                            + "|([A-Z]+ )?\\S*/(\\*+|\\{\\*[^/\\s]*})");
 
     private static final Pattern ROUTE_SPAN = Pattern.compile("[A-Z]+ /\\S*[^/\\s]");
 

@@ -19,15 +19,15 @@ public sealed interface Coverage
                 BlockSample,
                 ScanSample {
 
-    Coverage COMPLETE = new Complete();
-
     /** Returns what the response says about the data that was not read; empty if nothing. */
     default Optional<String> warning() {
         return Optional.empty();
     }
 
     /** Everything that can change the result is read. */
-    record Complete() implements Coverage {}
+    enum Complete implements Coverage {
+        ALL
+    }
 
     /**
      * Only the sums that indexes store are read.

@@ -27,7 +27,7 @@ public record FactPlan(
 
     static FactPlan of(ReadWindow window, List<SourceSlice> sources, JoinStrategy join) {
         Coverage coverage =
-                window.share() < 1 ? new Coverage.FirstRows(window.share()) : Coverage.COMPLETE;
+                window.share() < 1 ? new Coverage.FirstRows(window.share()) : Coverage.Complete.ALL;
         return new FactPlan(window, sources, coverage, join);
     }
 

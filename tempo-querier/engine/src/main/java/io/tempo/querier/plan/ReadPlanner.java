@@ -102,7 +102,7 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
         }
         JoinStrategy join =
                 task.needsWholeTraces() ? BEFORE_SCAN : hasDuplicates ? DUPLICATES : NONE;
-        return new TraceQlPlan(scans, scans.size(), Coverage.COMPLETE, join);
+        return new TraceQlPlan(scans, scans.size(), Coverage.Complete.ALL, join);
     }
 
     /** Plans the scans for the tag names or values that indexes do not list. */

@@ -38,7 +38,7 @@ final class ScanLimits {
         stored.removeIf(scan -> !scan.job().scope().isStored());
         long maxTraces = task.scanLimit().orElse(0L);
         if (maxTraces == 0 || fitting(stored, maxTraces) == stored.size()) {
-            return new Choice(scans, Coverage.COMPLETE);
+            return new Choice(scans, Coverage.Complete.ALL);
         }
         if (task.order() == TraceOrder.NEWEST) {
             return newest(scans, stored, task, maxTraces);
@@ -100,7 +100,7 @@ final class ScanLimits {
                 scan ->
                         scan.job().scope().isStored()
                                 && (isOnEarlierPage.test(scan) || scan.endNanos() < floor));
-        return new Choice(chosen, floor == 0 ? Coverage.COMPLETE : new Coverage.Newest(floor));
+        return new Choice(chosen, floor == 0 ? Coverage.Complete.ALL : new Coverage.Newest(floor));
     }
 
     /** Chooses all scans if they fit, and otherwise the first and others at even distances. */
@@ -118,7 +118,7 @@ final class ScanLimits {
             credit += share * (double) bytes;
         }
         if (chosen.size() == scans.size()) {
-            return new Choice(scans, Coverage.COMPLETE);
+            return new Choice(scans, Coverage.Complete.ALL);
         }
         String warning =
                 "the tags are from a sample of the time range (%d of %d jobs): use a shorter range to get all"

@@ -143,7 +143,7 @@ final class ReadPlannerTest {
     void shortRangeIsReadCompletelyWithoutStatistics() {
         FactPlan plan = facts(blocks(100, 1_000), over(6), true, false);
 
-        assertThat(plan.coverage()).isEqualTo(Coverage.COMPLETE);
+        assertThat(plan.coverage()).isEqualTo(Coverage.Complete.ALL);
         assertThat(plan.join()).isEqualTo(IN_FRONTEND);
         assertThat(plan.hasFullMargin()).isTrue();
         assertThat(plan.rowGroups(plan.window(), false)).hasSize(6);
@@ -164,14 +164,14 @@ final class ReadPlannerTest {
 
         assertThat(plan.coverage()).isEqualTo(new Coverage.FirstRows(0.1));
         assertThat(plan.coverage().warning().orElseThrow()).contains("10%");
-        assertThat(ReadPlanner.DEFAULT.errors(plan).coverage()).isEqualTo(Coverage.COMPLETE);
+        assertThat(ReadPlanner.DEFAULT.errors(plan).coverage()).isEqualTo(Coverage.Complete.ALL);
     }
 
     @Test
     void filterHalvesTheLimit() {
         List<SourceSlice> all = blocks(16, 1_000_000);
 
-        assertThat(facts(all, over(16), false, false).coverage()).isEqualTo(Coverage.COMPLETE);
+        assertThat(facts(all, over(16), false, false).coverage()).isEqualTo(Coverage.Complete.ALL);
         assertThat(facts(all, over(16), true, false).coverage())
                 .isEqualTo(new Coverage.FirstRows(0.25));
     }
@@ -198,7 +198,7 @@ final class ReadPlannerTest {
 
         FactPlan plan = facts(all, over(2_000), true, false);
 
-        assertThat(plan.coverage()).isEqualTo(Coverage.COMPLETE);
+        assertThat(plan.coverage()).isEqualTo(Coverage.Complete.ALL);
         assertThat(plan.sources()).isEqualTo(all.subList(699, 702));
         assertThat(needs).containsExactly(MissingStatistics.Matches.class);
     }
@@ -252,7 +252,7 @@ final class ReadPlannerTest {
     void searchJoinsAfterItsScanIfFragmentsDecideTheOrder() {
         TraceQlPlan first = search("{ status = error }");
 
-        assertThat(first.coverage()).isEqualTo(Coverage.COMPLETE);
+        assertThat(first.coverage()).isEqualTo(Coverage.Complete.ALL);
         assertThat(first.join()).isEqualTo(AFTER_SCAN);
         assertThat(search("{ status = error }", first, first).join()).isEqualTo(BEFORE_SCAN);
         assertThat(search("{ } >> { status = error }").join()).isEqualTo(BEFORE_SCAN);
@@ -296,7 +296,7 @@ final class ReadPlannerTest {
         List<PlannedJob> all = search("{ }").scans();
 
         assertThat(ReadPlanner.DEFAULT.tags(all.subList(0, 34)).coverage())
-                .isEqualTo(Coverage.COMPLETE);
+                .isEqualTo(Coverage.Complete.ALL);
         assertThat(ReadPlanner.DEFAULT.tags(all).scans()).hasSize(35).startsWith(all.getFirst());
     }
 }
