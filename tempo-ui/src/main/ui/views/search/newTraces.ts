@@ -54,8 +54,9 @@ export function useNewTraces(
     const mayUpdate = isByTime && !view.arriving && listed.length <= limit;
     // A trace may arrive long after it began, and then only counts if it would be in the list. Without a query, a
     // search ends with the newest traces; with one, it may have to scan its whole range.
-    const from = settled || !isByTime ? range.end : query ? range.end - 3 * ARRIVING_SECONDS : range.start;
-    const after = settled || !isByTime ? 1000 * from : answer.nextPage ? Math.min(...listed.map(startMillis)) : 0;
+    const onlyLater = settled || (!isByTime && (Boolean(answer.nextPage) || listed.length >= limit));
+    const from = onlyLater ? range.end : query ? range.end - 3 * ARRIVING_SECONDS : range.start;
+    const after = onlyLater ? 1000 * from : answer.nextPage ? Math.min(...listed.map(startMillis)) : 0;
     const shortest = mayUpdate && !settled && listed.length > 0 ? QUIET_EVERY_MILLIS : EVERY_MILLIS;
     void (async () => {
       for (let count = 0, wait = shortest; follows && count < MANY_NEW && !control.signal.aborted;) {
