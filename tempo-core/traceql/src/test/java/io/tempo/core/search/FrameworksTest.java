@@ -54,8 +54,9 @@ class FrameworksTest {
                     Map.entry("redelivery", "HANDLED\n" + QUERY),
                     Map.entry("poll", "FAILED\n" + QUERY),
 
-                    // The web SDK records no error for a call that the page aborts.
-                    Map.entry("browser timeout", "NO_ERRORS\n"));
+                    // The web SDK records only the status code 0 for a call that the page aborts,
+                    // and the click has ended long before.
+                    Map.entry("browser timeout", "UNDECIDED\n" + WAITING));
 
     static List<Arguments> recordings() throws IOException {
         List<Arguments> all = new ArrayList<>();
