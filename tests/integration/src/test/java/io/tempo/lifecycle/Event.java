@@ -33,6 +33,7 @@ enum Event {
     REDACT_BY_ID(3, model -> model.redactions.redactById()),
     REDACT_USER(2, model -> model.redactions.redactUser()),
     REDACT_LOGGING_SERVICE(2, model -> model.redactions.redactLoggingService()),
+    CLEAR(1, model -> model.redactions.clear()),
     AWAIT_REDACTIONS(3, model -> model.redactions.awaitAll()),
 
     RESTART(4, model -> model.faults.restart()),

@@ -91,6 +91,13 @@ class LifecycleModelTest {
         check(Scenario.parse(mode + ",1,PASS_SIX_WEEKS,PASS_UNTIL_ALL_HAS_EXPIRED"));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"MONOLITHIC", "MICROSERVICES"})
+    @FullSuite
+    void redactionKeepsLaterSpansIfAsked(String mode) throws IOException {
+        check(Scenario.parse(mode + ",1,PUSH_BURST:2,CLEAR:2,CHECK_AT_REST"));
+    }
+
     /** Each of these has failed, and stays whatever the generator draws. */
     @ParameterizedTest
     @ValueSource(

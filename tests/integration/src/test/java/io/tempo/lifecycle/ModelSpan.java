@@ -37,6 +37,9 @@ final class ModelSpan {
     boolean isError;
     boolean isLogRecord;
 
+    /** The ID of a redaction that must keep it, although it selects its trace; empty if none. */
+    String keptBy = "";
+
     State state = State.UNSENT;
 
     // The bounds of the time from which its retention counts.

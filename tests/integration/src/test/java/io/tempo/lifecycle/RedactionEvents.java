@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /** Submits redactions, and tells the oracle what their reported states promise. */
@@ -74,6 +75,41 @@ final class RedactionEvents {
                 span -> span.service.equals(service));
     }
 
+    /**
+     * Redacts with {@code keepLaterSpans}, as the web UI's button does. As soon as the traces are
+     * hidden, some get another span, which must outlive the redaction.
+     */
+    void clear() {
+        model.topic.awaitConsumed();
+        awaitAll();
+        String tenant = prepare();
+        // The Kafka receiver may store these before or after the redaction.
+        model.oracle.spans(tenant).stream()
+                .filter(span -> span.state == State.QUEUED)
+                .forEach(span -> span.state = State.IN_DOUBT);
+        // If blocks remain, the redaction waits much longer for the deletion of their predecessors.
+        boolean isAll = model.random.nextInt(3) == 0;
+        ObjectNode request =
+                JsonNodeFactory.instance
+                        .objectNode()
+                        .put("query", isAll ? "{ }" : "{ name = \"GET /cart\" }")
+                        .put("keepLaterSpans", true);
+        Open redaction =
+                submit(
+                        tenant,
+                        request,
+                        span -> isAll ? !span.isLogRecord : span.name.equals("GET /cart"));
+        await(() -> redaction.matches.stream().anyMatch(span -> span.state == State.HIDDEN));
+        List<ModelSpan> later = new ArrayList<>(model.senders.newRequests(tenant, 2));
+        for (int i = 0; i < 2 && !redaction.matches.isEmpty(); i++) {
+            ModelTrace trace = model.pick(redaction.matches).trace;
+            ModelSpan span = model.traffic.laterCall(trace, model.now(), model.random);
+            span.keptBy = redaction.id;
+            later.add(span);
+        }
+        model.senders.send(later);
+    }
+
     private void redact(String query, Predicate<ModelSpan> matches) {
         submit(prepare(), JsonNodeFactory.instance.objectNode().put("query", query), matches);
         model.traffic.retireNames();
@@ -86,7 +122,7 @@ final class RedactionEvents {
         return model.someTenant();
     }
 
-    private void submit(String tenant, ObjectNode request, Predicate<ModelSpan> selects) {
+    private Open submit(String tenant, ObjectNode request, Predicate<ModelSpan> selects) {
         List<ModelSpan> matches =
                 model.oracle.spans(tenant).stream()
                         .filter(selects)
@@ -113,6 +149,7 @@ final class RedactionEvents {
             }
         }
         open.add(new Open(tenant, id, certain, isById));
+        return open.getLast();
     }
 
     private Response post(String tenant, ObjectNode request) {
@@ -158,14 +195,20 @@ final class RedactionEvents {
                                             .earliestExpiry(match.trace)
                                             .isAfter(model.now()));
             for (ModelSpan span : whole ? match.trace.sentSpans() : List.of(match)) {
-                span.state = span.state == State.ERASED ? span.state : state;
+                if (span.state != State.ERASED && !span.keptBy.equals(redaction.id)) {
+                    span.state = state;
+                }
             }
         }
     }
 
     /** Runs until all redactions are done. */
     void awaitAll() {
-        for (int ticks = 0; !open.isEmpty(); ticks++) {
+        await(() -> false);
+    }
+
+    private void await(BooleanSupplier isEnough) {
+        for (int ticks = 0; !open.isEmpty() && !isEnough.getAsBoolean(); ticks++) {
             if (ticks == MAX_TICKS_UNTIL_DONE) {
                 Open first = open.getFirst();
                 throw new AssertionError(

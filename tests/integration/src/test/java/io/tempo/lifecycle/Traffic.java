@@ -99,6 +99,12 @@ final class Traffic {
         return new ModelSpan(trace(tenant, random), null, "phone", "tap", unique, value(random));
     }
 
+    /** A call of a request that comes any time later. */
+    ModelSpan laterCall(ModelTrace trace, Instant start, Random random) {
+        trace.isScattered = true;
+        return new ModelSpan(trace, trace.root(), "cart", "load", start, value(random));
+    }
+
     /** A child of a {@link #tap} that comes any time later. */
     ModelSpan sync(ModelSpan tap, Random random) {
         tap.trace.isScattered = true;
