@@ -90,7 +90,9 @@ public final class BlockIndexer {
                     reportOmissions(file);
                 }
                 if (file.blocks().size() < blocks.size()) {
-                    problem = "their indexes are missing, damaged, or too large for one day file";
+                    problem =
+                            "their indexes must be rebuilt first, as after an upgrade, or are too"
+                                    + " large for one day file";
                 }
             } catch (CancellationException e) {
                 return new BlockJobResult.Indexed(made, "");

@@ -122,10 +122,11 @@ final class TenantIndexing {
                 wait = failures.computeIfAbsent(block, _ -> newBackoff()).failed(monotonic());
             }
             LOG.warn(
-                    "indexing {} blocks of tenant {} failed, will retry in {} minutes; queries"
+                    "{} blocks of tenant {} have no {} yet, will retry in {} minutes; queries"
                             + " still read them: {}",
                     left.size(),
                     tenant,
+                    job.operation() instanceof BlockJob.IndexDay ? "day file" : "index",
                     wait.toMinutes(),
                     reason);
         }
