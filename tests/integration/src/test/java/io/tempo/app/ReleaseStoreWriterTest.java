@@ -13,6 +13,7 @@ import io.opentelemetry.proto.logs.v1.SeverityNumber;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.otlp.SpanFields;
 import io.tempo.core.testing.Checkout;
 import io.tempo.core.testing.ChildJvm;
 import io.tempo.core.testing.Eventually;
@@ -81,6 +82,9 @@ final class ReleaseStoreWriterTest {
     @TempDir private Path scratch;
     private ReleaseStore store;
 
+    /** JVM options of the servers that start next. */
+    private List<String> options = List.of();
+
     @Test
     void write() throws Exception {
         Instant day = Instant.now().truncatedTo(ChronoUnit.DAYS).minus(Duration.ofDays(3));
@@ -88,6 +92,7 @@ final class ReleaseStoreWriterTest {
         Files.createDirectories(store.folder().resolve("single"));
         deletedBlocks();
         blocksAndIndexes();
+        groups();
         stateOfACrash();
         peers();
         kafka();
@@ -138,6 +143,45 @@ overrides:
             await("single/store/exception", "/meta.json", 1);
             tempo.process.terminate();
         }
+    }
+
+    /** With lowered thresholds, small blocks get the day files of large ones, which have sums. */
+    private void groups() throws Exception {
+        Files.createDirectories(store.folder().resolve("groups"));
+        options = List.of("-Dtempo.size.indexedBlockBytes=1", "-Dtempo.size.largeBlockBytes=1");
+        try (var tempo = new Server("groups", QUICK_BLOCKS + KEEPS_INPUTS)) {
+            tempo.send("day", 1, 9);
+            tempo.send("mixed", mixedTraffic(1));
+            await("groups/store", "/meta.json", 2);
+            tempo.send("day", 10, 19);
+            tempo.send("mixed", mixedTraffic(11));
+            await("groups/store", "/meta.json", 4);
+            await("groups/store/@index", "\\.idx", 2);
+            tempo.process.terminate();
+        }
+        options = List.of();
+    }
+
+    /** A health check, a trace with the weight 4, and a call with Zipkin's shared span ID. */
+    private TracesData mixedTraffic(int first) {
+        TracesData.Builder probe = store.trace(first + 1).toBuilder().removeResourceSpans(1);
+        root(probe)
+                .setName("GET /healthz")
+                .addAttributes(ReleaseStore.attribute("user_agent.original", "kube-probe/1.31"));
+
+        TracesData.Builder sampled = store.trace(first + 3).toBuilder();
+        root(sampled).setTraceState("ot=th:c");
+        call(sampled).setTraceState("ot=th:c");
+
+        TracesData.Builder shared = store.trace(first + 5).toBuilder();
+        Span client = call(shared).clone().setKind(Span.SpanKind.SPAN_KIND_CLIENT).build();
+        shared.getResourceSpansBuilder(0).getScopeSpansBuilder(0).addSpans(client);
+        call(shared).setFlags(SpanFields.SHARED_ID_FLAG);
+        return probe.mergeFrom(sampled.build()).mergeFrom(shared.build()).build();
+    }
+
+    private static Span.Builder call(TracesData.Builder trace) {
+        return trace.getResourceSpansBuilder(1).getScopeSpansBuilder(0).getSpansBuilder(0);
     }
 
     /** A block of over 8 MiB whose bytes repeat. Its traces are in one hour. */
@@ -355,6 +399,7 @@ overrides:
                     ChildJvm.of(MAIN, "-config.file=" + file)
                             .classPath(jar)
                             .options("-Xmx1g")
+                            .options(options.toArray(String[]::new))
                             .start(scratch.resolve(api + ".log"));
             client = new TempoClient(api, otlp);
             client.awaitReady(process);
@@ -423,7 +468,9 @@ overrides:
         }
 
         void redact(String tenant) throws Exception {
-            String ids = "{\"traceIds\": [\"%s\"]}".formatted(ReleaseStore.traceId(4));
+            String ids =
+                    "{\"traceIds\": [\"%s\"], \"keepLaterSpans\": true}"
+                            .formatted(ReleaseStore.traceId(4));
             call(tenant, "POST", "/api/redactions", ids);
         }
 

@@ -245,6 +245,10 @@ final class ReleaseStoresTest {
         return releasesSince("0.9");
     }
 
+    static Stream<String> releasesSince010() throws IOException {
+        return releasesSince("0.10");
+    }
+
     private static Stream<String> releasesSince(String first) throws IOException {
         return releases().stream()
                 .filter(release -> Version.parse(release).compareTo(Version.parse(first)) >= 0);
@@ -257,6 +261,25 @@ final class ReleaseStoresTest {
         try (var tempo = new Server("single", "empty", FOLDER)) {
             tempo.finds("exception", "{ event.exception.type = \"OutOfStock\" }", 1);
             tempo.counts("exception", "{ }", 8);
+        }
+    }
+
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("releasesSince010")
+    void groupsKeepWeightsProbesAndSharedIds(String release) throws Exception {
+        unpack(release);
+        try (var tempo = new Server("groups", "empty", FOLDER)) {
+            tempo.has("day", 19);
+            tempo.counts("mixed", "{ }", 2 * (1 + 2 + 3));
+            String weighted = "{ } | count_over_time() with (extrapolate=true)";
+            assertThat(
+                            tempo.get("mixed", "/api/metrics/query?" + tempo.parameters(weighted))
+                                    .at("/series/0/value")
+                                    .asLong())
+                    .isEqualTo(2 * (1 + 2 * 4 + 3));
+            assertThat(tempo.get("mixed", "/api/map?" + tempo.parameters("{ }")).path("edges"))
+                    .extracting(edge -> edge.path("calls").asLong())
+                    .containsExactly(2L * (4 + 1));
         }
     }
 
