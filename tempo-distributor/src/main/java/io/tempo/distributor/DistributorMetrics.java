@@ -40,7 +40,6 @@ final class DistributorMetrics {
     /** Counts the records of a Kafka receiver that were deleted from the topic unread. */
     Counter deletedRecords() {
         return Counter.builder("tempo_distributor_records_dropped_total")
-                .description("Records that Kafka deleted before a Kafka receiver had stored them")
                 .tag("reason", "deleted")
                 .register(registry);
     }

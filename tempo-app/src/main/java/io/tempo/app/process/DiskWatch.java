@@ -34,8 +34,6 @@ final class DiskWatch {
         Gauge.builder(
                         "tempo_disk_used_ratio",
                         () -> folders.stream().mapToDouble(DiskWatch::used).max().orElseThrow())
-                .description(
-                        "Used share of the fullest disk with the write-ahead log or the blocks")
                 .register(shell.metrics());
         PeriodicTask task =
                 new PeriodicTask(

@@ -208,7 +208,6 @@ final class PeerParts implements RecentParts {
                                     peer.membership().entries().stream()
                                             .filter(entry -> entry.state() == state)
                                             .count())
-                    .description("Instances that this one knows")
                     .tag("state", state.name().toLowerCase(Locale.ROOT))
                     .strongReference(true)
                     .register(shell.metrics());

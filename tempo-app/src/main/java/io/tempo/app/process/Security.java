@@ -60,7 +60,6 @@ final class Security implements AutoCloseable {
                         Gauge.builder(
                                         "tempo_auth_tokens_last_reload_successful",
                                         () -> authenticator.lastReloadSuccessful() ? 1 : 0)
-                                .description("Whether auth.tokens_file was valid when last read")
                                 .register(metrics));
         gate =
                 new Gate(

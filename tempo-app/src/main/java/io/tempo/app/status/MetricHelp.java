@@ -9,7 +9,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Properties;
 
-/** Gives meters without a description their line of {@code metric-help.properties}. Thread-safe. */
+/** Gives meters their line of {@code metric-help.properties}. Thread-safe. */
 public final class MetricHelp implements MeterFilter {
 
     private final Properties texts = new Properties();
@@ -24,7 +24,8 @@ public final class MetricHelp implements MeterFilter {
 
     @Override
     public Meter.Id map(Meter.Id id) {
-        String text = id.getDescription() == null ? texts.getProperty(id.getName()) : null;
+        // Prometheus' client appends the suffix to the name of a counter that lacks it.
+        String text = texts.getProperty(id.getName(), texts.getProperty(id.getName() + "_total"));
         return text == null
                 ? id
                 : new Meter.Id(

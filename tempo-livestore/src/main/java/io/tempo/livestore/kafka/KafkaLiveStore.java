@@ -136,7 +136,6 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         this.lag = new PartitionLag(settings.group(), registry);
         this.unstoredGauge =
                 MultiGauge.builder("tempo_live_store_unstored_age_seconds")
-                        .description("Age of the oldest spans that no block-builder has stored")
                         .register(registry);
         this.ownedGauge =
                 MultiGauge.builder("tempo_live_store_partition_owned")

@@ -72,9 +72,7 @@ public final class PartitionReader {
         this.clock = clock;
         this.scheduler = scheduler;
         this.lagged =
-                Counter.builder("tempo_live_store_lagged_requests")
-                        .description("Responses that may lack spans because of consumer lag")
-                        .register(metrics);
+                metrics.counter("tempo_live_store_lagged_requests");
     }
 
     /**

@@ -39,6 +39,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -49,6 +50,8 @@ final class MonitoringTest {
     private static final Path ALERTS = Checkout.find("monitoring/alerts.yaml").orElseThrow();
     private static final Path RESOURCES = Path.of("src", "test", "resources", "monitoring");
     private static final Pattern METRIC = Pattern.compile("\\b(tempo|tempodb|jvm|process)_\\w+");
+    private static final Pattern HELP =
+            Pattern.compile("# HELP ((tempo|tempodb|go|prometheus)_\\w+) ?(.*)");
 
     /** Components over Kafka have no such series; {@code PeersTest} checks their names. */
     private static final String PEERS = "tempo_peers_";
@@ -163,13 +166,27 @@ final class MonitoringTest {
             Eventually.passes("requests and limits are scraped", () -> checkSeries(prometheus));
             for (TempoProcess process : processes.values()) {
                 try (TempoClient scraper = new TempoClient(process.httpPort(), 0)) {
-                    assertThat(scraper.get("/metrics").body().lines())
-                            .as("metrics that need a line in metric-help.properties")
-                            .filteredOn(line -> line.matches("# HELP \\S+ *"))
-                            .isEmpty();
+                    checkReference(scraper.get("/metrics").body());
                 }
             }
         }
+    }
+
+    /** Some counters are also exposed under a second name, and each histogram has a maximum. */
+    private static void checkReference(String page) throws IOException {
+        String reference = Files.readString(Checkout.find("docs/metrics.md").orElseThrow());
+        assertThat(HELP.matcher(page).results())
+                .filteredOn(
+                        help ->
+                                Stream.of(
+                                                help.group(1),
+                                                help.group(1).replaceFirst("_(max|total)$", ""),
+                                                help.group(1).replace("_total", "_created_total"))
+                                        .map(name -> "`%s` | %s |".formatted(name, help.group(3)))
+                                        .noneMatch(reference::contains))
+                .extracting(MatchResult::group)
+                .as("metrics that need a line in metric-help.properties")
+                .isEmpty();
     }
 
     private static void checkAlerts(PrometheusServer prometheus) throws IOException {

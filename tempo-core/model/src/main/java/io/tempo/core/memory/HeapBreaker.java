@@ -58,10 +58,7 @@ public final class HeapBreaker {
         this.heap = heap;
         this.onStall = onStall;
         this.pausedBeforeWindow = heap.pausedMillis();
-        this.trips =
-                Counter.builder("tempo_memory_breaker_trips")
-                        .description("Times that the heap was nearly full after a collection")
-                        .register(metrics);
+        this.trips = metrics.counter("tempo_memory_breaker_trips");
     }
 
     /**

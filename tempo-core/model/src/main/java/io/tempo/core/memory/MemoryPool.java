@@ -51,11 +51,8 @@ public final class MemoryPool {
                         this, account("answers", answerBytes), account("results", answerBytes / 2));
         measure("jobs", queries::jobBytes);
         FunctionCounter.builder("tempo_memory_ended_queries", queries, QueryMemory::endedQueries)
-                .description("Queries that were ended because memory was short")
                 .register(metrics);
-        Gauge.builder("tempo_memory_capacity_bytes", () -> capacity)
-                .description("Heap for all uses and caches together")
-                .register(metrics);
+        Gauge.builder("tempo_memory_capacity_bytes", () -> capacity).register(metrics);
     }
 
     /**
@@ -67,7 +64,6 @@ public final class MemoryPool {
         MemoryAccount account = new MemoryAccount(limitBytes);
         count(use, account::reserved);
         FunctionCounter.builder("tempo_memory_refusals", account, MemoryAccount::refusals)
-                .description("Requests for memory that exceeded the limit of their use")
                 .tag("use", use)
                 .register(metrics);
         return account;
@@ -105,7 +101,6 @@ public final class MemoryPool {
 
     private void measure(String use, LongSupplier bytes) {
         Gauge.builder("tempo_memory_reserved_bytes", bytes::getAsLong)
-                .description("Heap that a use holds")
                 .tag("use", use)
                 .register(metrics);
     }

@@ -50,10 +50,7 @@ public final class TraceRouter implements SpanSink {
         this.localParts = localParts;
         this.peer = peer;
         this.calls = calls;
-        this.forwarded =
-                Counter.builder("tempo_peers_forwarded_spans_total")
-                        .description("Spans that were handed to another instance")
-                        .register(metrics);
+        this.forwarded = metrics.counter("tempo_peers_forwarded_spans_total");
     }
 
     @Override

@@ -67,9 +67,7 @@ public final class RecentRequests {
      * @param component {@code live_store} or {@code distributor}
      */
     public static Counter counter(String component, MeterRegistry metrics) {
-        return Counter.builder("tempo_" + component + "_repeated_requests_total")
-                .description("Repeated requests that were acknowledged but not stored again")
-                .register(metrics);
+        return metrics.counter("tempo_" + component + "_repeated_requests_total");
     }
 
     /**

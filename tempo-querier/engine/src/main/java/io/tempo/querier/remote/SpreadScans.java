@@ -50,10 +50,7 @@ public final class SpreadScans implements JobRunner {
         this.snapshot = snapshot;
         this.client = client;
         this.local = local;
-        this.forwarded =
-                Counter.builder("tempo_peers_forwarded_scans_total")
-                        .description("Scans of stored blocks that another instance has done")
-                        .register(metrics);
+        this.forwarded = metrics.counter("tempo_peers_forwarded_scans_total");
     }
 
     @Override

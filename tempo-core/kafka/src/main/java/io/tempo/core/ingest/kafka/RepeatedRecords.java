@@ -74,10 +74,7 @@ public final class RepeatedRecords {
 
     /** The counter of the repeats that readers have skipped. */
     public static Counter counter(MeterRegistry registry) {
-        return Counter.builder("tempo_ingest_repeated_records_total")
-                .description(
-                        "Records of retried requests that a reader of the span log has skipped")
-                .register(registry);
+        return registry.counter("tempo_ingest_repeated_records_total");
     }
 
     /**

@@ -63,7 +63,6 @@ final class Delivery implements AutoCloseable {
 
     private static Counter requests(String result, MeterRegistry metrics) {
         return Counter.builder("tempo_alertmanager_requests_total")
-                .description("Requests that sent incidents to Alertmanager")
                 .tag("result", result)
                 .register(metrics);
     }

@@ -31,31 +31,23 @@ public final class FrontendMetrics {
     public FrontendMetrics(MeterRegistry registry) {
         this.registry = registry;
         Gauge.builder("tempo_query_frontend_connected_clients", slots, AtomicInteger::get)
-                .description("Jobs that connected queriers can do at a time.")
                 .register(registry);
         this.queueDuration =
                 Timer.builder("tempo_query_frontend_queue_duration_seconds")
-                        .description("How long queries waited for a querier to take a first job.")
                         .serviceLevelObjectives(Histograms.seconds(.001, .01, .1, 1, 10))
                         .register(registry);
         this.partialAnswers =
-                Counter.builder("tempo_query_frontend_partial_answers_total")
-                        .description("Queries that could not read all blocks or recent data.")
-                        .register(registry);
+                registry.counter("tempo_query_frontend_partial_answers_total");
         this.jobSeconds =
-                Counter.builder("tempo_query_frontend_job_seconds_total")
-                        .description("Time that jobs have spent in queriers. Its rate is the load by which to scale them.")
-                        .register(registry);
+                registry.counter("tempo_query_frontend_job_seconds_total");
         this.retries =
                 DistributionSummary.builder("tempo_query_frontend_retries")
-                        .description("Job retries per query.")
                         .serviceLevelObjectives(0.5, 1, 2, 3, 4, 5)
                         .register(registry);
     }
 
     void watchWaitingJobs(IntSupplier jobs) {
         Gauge.builder("tempo_query_frontend_waiting_jobs", jobs::getAsInt)
-                .description("Jobs that wait for a querier.")
                 .register(registry);
     }
 
@@ -79,7 +71,6 @@ public final class FrontendMetrics {
         AtomicInteger value = new AtomicInteger();
         Gauge gauge =
                 Gauge.builder("tempo_query_frontend_queue_length", value, AtomicInteger::get)
-                        .description("Queries being answered or waiting.")
                         .tag("user", tenant)
                         .register(registry);
         return gauge instanceof NoopGauge ? null : value;
@@ -87,7 +78,6 @@ public final class FrontendMetrics {
 
     void discarded(String tenant) {
         Counter.builder("tempo_query_frontend_discarded_requests_total")
-                .description("Queries refused because the tenant had too many.")
                 .tag("user", tenant)
                 .register(registry)
                 .increment();
@@ -98,35 +88,29 @@ public final class FrontendMetrics {
         String tenant = query.tenantName();
         String op = query.operation().name().toLowerCase(Locale.ROOT);
         Counter.builder("tempo_query_frontend_queries_total")
-                .description("Queries.")
                 .tags("tenant", tenant, "op", op, "result", result)
                 .register(registry)
                 .increment();
         if (withinSlo) {
             Counter.builder("tempo_query_frontend_queries_within_slo_total")
-                    .description("Queries within their SLO.")
                     .tags("tenant", tenant, "op", op, "result", result)
                     .register(registry)
                     .increment();
         }
         Counter.builder("tempo_query_frontend_bytes_inspected_total")
-                .description("Bytes read for queries.")
                 .tags("tenant", tenant, "op", op)
                 .register(registry)
                 .increment(work.work().bytes());
         DistributionSummary.builder("tempo_query_frontend_jobs_per_query")
-                .description("Jobs per query.")
                 .tag("op", op)
                 .serviceLevelObjectives(1, 10, 100, 1_000, 10_000, 100_000, 1_000_000)
                 .register(registry)
                 .record(work.jobs());
         DistributionSummary.builder("tempo_query_frontend_bytes_processed_per_second")
-                .description("Bytes read for a query in a second.")
                 .tags("tenant", tenant, "op", op)
                 .register(registry)
                 .record(work.work().bytes() * 1e9 / Math.max(1, query.elapsedNanos()));
         Timer.builder("tempo_query_frontend_query_duration_seconds")
-                .description("How long queries took.")
                 .tag("op", op)
                 .serviceLevelObjectives(Histograms.seconds(.01, .05, .25, 1, 5, 30))
                 .register(registry)
