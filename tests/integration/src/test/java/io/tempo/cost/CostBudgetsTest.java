@@ -2,6 +2,9 @@ package io.tempo.cost;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.testing.ChildJvm;
+import io.tempo.cost.Measurement.Plan;
+
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -31,9 +34,14 @@ class CostBudgetsTest {
                     .formatted(REWRITE);
 
     @Test
-    void costsAreWithinTheirBudgets(@TempDir Path folder) throws IOException {
-        Measurement.await(Measurement.Plan.BUDGETS, folder);
-        Figures costs = Figures.read(folder.resolve(Measurement.COSTS));
+    void costsAreWithinTheirBudgets(@TempDir Path first, @TempDir Path second) throws IOException {
+        Figures costs;
+        // A simulation runs one thread at a time, so two of them halve the time.
+        try (ChildJvm monolithic = Measurement.start(Plan.MONOLITHIC, first);
+                ChildJvm microservices = Measurement.start(Plan.MICROSERVICES, second)) {
+            costs = Measurement.await(monolithic, first);
+            costs.values().putAll(Measurement.await(microservices, second).values());
+        }
         if ("rewrite".equals(System.getProperty("budgets"))) {
             new Budgets(Figures.read(FILE)).rewritten(costs).write(FILE, HEADER);
         }

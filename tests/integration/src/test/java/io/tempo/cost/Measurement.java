@@ -15,45 +15,51 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 
 /** The program that measures costs. */
 public final class Measurement {
 
     enum Plan {
-        /** Writes all costs to {@link #COSTS}. */
-        BUDGETS,
-        /** Writes a few there, and to {@link #REGRESSED_COSTS} with the {@link Regressions}. */
+        /** Writes the costs of this mode to {@link #COSTS}. */
+        MONOLITHIC,
+        MICROSERVICES,
+        /** Writes a few costs, and again to {@link #REGRESSED_COSTS} with {@link Regressions}. */
         REGRESSIONS
     }
 
-    static final String COSTS = "costs.txt";
+    private static final String COSTS = "costs.txt";
     static final String REGRESSED_COSTS = "regressed-costs.txt";
 
     /** Some of this many first queries scan blocks. */
     private static final int FEW_QUERIES = 5;
 
+    private static final int ALL_QUERIES = Integer.MAX_VALUE;
+
     private static final Duration HOUR = Duration.ofHours(1);
 
     private Measurement() {}
 
-    /** Runs a plan in a JVM of its own, which writes its files into a folder. */
-    static void await(Plan plan, Path folder) {
-        try (ChildJvm jvm = start(plan, folder)) {
-            if (jvm.awaitEnd(Duration.ofMinutes(15)) != 0) {
-                throw new AssertionError(jvm.toString());
-            }
+    /** Waits until a JVM from {@link #start} has ended, and reads its costs. */
+    static Figures await(ChildJvm jvm, Path folder) throws IOException {
+        if (jvm.awaitEnd(Duration.ofMinutes(15)) != 0) {
+            throw new AssertionError(jvm.toString());
         }
+        return Figures.read(folder.resolve(COSTS));
     }
 
-    private static ChildJvm start(Plan plan, Path folder) {
+    /** Runs a plan in a JVM of its own, which writes its files into a folder. */
+    static ChildJvm start(Plan plan, Path folder) {
         return ChildJvm.of(Measurement.class, plan.name(), folder.toString())
                 .options(
                         // What escape analysis removes depends on when a method is compiled.
                         "-XX:TieredStopAtLevel=1",
                         "-XX:+UseSerialGC",
-                        "-Xms1g",
-                        "-Xmx1g",
+                        "-Xms640m",
+                        "-Xmx640m",
+                        // For speed: no full GC for new code or classes, and fewer page faults.
+                        "-XX:ReservedCodeCacheSize=256m",
+                        "-XX:MetaspaceSize=256m",
+                        "-XX:+UseTransparentHugePages",
                         "-XX:-UseCompactObjectHeaders",
                         "-XX:ActiveProcessorCount=2",
                         // A thread's count can be off by one buffer while it takes the next.
@@ -93,16 +99,30 @@ public final class Measurement {
     /** Runs in the {@link Loader}. */
     public static void run(String plan, Path folder, LongSupplier classLoading) throws IOException {
         Meter.exclude(classLoading);
-        Workload narrow = Workload.narrow(Scenario.START, 200);
+        Figures figures = new Figures();
         switch (Plan.valueOf(plan)) {
-            case BUDGETS -> measureAll(narrow).write(folder.resolve(COSTS), "");
+            case MONOLITHIC -> {
+                warmUp(Mode.MONOLITHIC, ALL_QUERIES);
+                Workload wide = Workload.wide(Scenario.START, 60);
+                try (Scenario scenario = new Scenario(Mode.MONOLITHIC, wide, figures)) {
+                    scenario.ingest();
+                }
+                measureNarrow(Mode.MONOLITHIC, ALL_QUERIES, figures);
+            }
+            case MICROSERVICES -> {
+                warmUp(Mode.MICROSERVICES, ALL_QUERIES);
+                measureNarrow(Mode.MICROSERVICES, ALL_QUERIES, figures);
+            }
             case REGRESSIONS -> {
                 warmUp(Mode.MONOLITHIC, FEW_QUERIES);
-                measureFew(narrow).write(folder.resolve(COSTS), "");
+                measureNarrow(Mode.MONOLITHIC, FEW_QUERIES, figures);
                 Regressions.enable();
-                measureFew(narrow).write(folder.resolve(REGRESSED_COSTS), "");
+                Figures regressed = new Figures();
+                measureNarrow(Mode.MONOLITHIC, FEW_QUERIES, regressed);
+                regressed.write(folder.resolve(REGRESSED_COSTS), "");
             }
         }
+        figures.write(folder.resolve(COSTS), "");
     }
 
     /** The first run of any code allocates for its constants and lambdas. */
@@ -110,48 +130,24 @@ public final class Measurement {
         Workload small = Workload.narrow(Scenario.START, 50);
         try (Scenario scenario = new Scenario(mode, small, new Figures())) {
             scenario.ingest();
-            scenario.idle(Duration.ofMinutes(5));
+            scenario.idle(Duration.ofMinutes(1));
             scenario.ingestRest();
-            queriesOf(small, mode).limit(queries).forEach(scenario::warmUp);
+            // A page runs nearly the same code with each filter.
+            small.queries().keySet().stream()
+                    .filter(name -> !name.matches("page .*, a (service|merchant)"))
+                    .limit(queries)
+                    .forEach(scenario::warmUp);
         }
     }
 
-    private static Figures measureAll(Workload narrow) throws IOException {
-        // Queries in microservices mode also run nearly all the code of monolithic ones.
-        warmUp(Mode.MONOLITHIC, FEW_QUERIES);
-        warmUp(Mode.MICROSERVICES, Integer.MAX_VALUE);
-        Figures figures = new Figures();
-        Workload wide = Workload.wide(Scenario.START, 60);
-        try (Scenario scenario = new Scenario(Mode.MONOLITHIC, wide, figures)) {
-            scenario.ingest();
-        }
-        for (Mode mode : Mode.values()) {
-            measureNarrow(mode, narrow, Integer.MAX_VALUE, figures);
-        }
-        return figures;
-    }
-
-    private static Figures measureFew(Workload narrow) throws IOException {
-        Figures figures = new Figures();
-        measureNarrow(Mode.MONOLITHIC, narrow, FEW_QUERIES, figures);
-        return figures;
-    }
-
-    private static void measureNarrow(Mode mode, Workload narrow, int queries, Figures figures)
-            throws IOException {
+    private static void measureNarrow(Mode mode, int queries, Figures figures) throws IOException {
+        Workload narrow = Workload.narrow(Scenario.START, 200);
         try (Scenario scenario = new Scenario(mode, narrow, figures)) {
             scenario.ingest();
             scenario.idle(HOUR);
             scenario.ingestRest();
-            queriesOf(narrow, mode).limit(queries).forEach(scenario::query);
+            narrow.queries().keySet().stream().limit(queries).forEach(scenario::query);
         }
-    }
-
-    /** Pages take most of the time, so each of their two filters is measured in one mode. */
-    private static Stream<String> queriesOf(Workload workload, Mode mode) {
-        String leftOut = mode == Mode.MONOLITHIC ? "a merchant" : "a service";
-        return workload.queries().keySet().stream()
-                .filter(name -> !name.matches("page .*, " + leftOut));
     }
 
     private static final class Loader extends InterceptingLoader {

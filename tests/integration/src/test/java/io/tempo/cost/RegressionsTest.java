@@ -2,6 +2,7 @@ package io.tempo.cost;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.testing.ChildJvm;
 import io.tempo.core.testing.FullSuite;
 
 import org.junit.jupiter.api.BeforeAll;
@@ -20,10 +21,11 @@ class RegressionsTest {
 
     @BeforeAll
     static void measure(@TempDir Path folder) throws IOException {
-        Measurement.await(Measurement.Plan.REGRESSIONS, folder);
-        violations =
-                new Budgets(Figures.read(folder.resolve(Measurement.COSTS)))
-                        .violations(Figures.read(folder.resolve(Measurement.REGRESSED_COSTS)));
+        try (ChildJvm jvm = Measurement.start(Measurement.Plan.REGRESSIONS, folder)) {
+            violations =
+                    new Budgets(Measurement.await(jvm, folder))
+                            .violations(Figures.read(folder.resolve(Measurement.REGRESSED_COSTS)));
+        }
     }
 
     @Test
