@@ -15,6 +15,8 @@ final class CostMeter implements AutoCloseable {
 
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
+    private static final String ALLOCATED = "go_memstats_alloc_bytes_total";
+
     private final Deployment deployment;
     private final Map<String, ProcessHandle> jvms = new LinkedHashMap<>();
     private final Map<Long, Double> secondsByThread = new HashMap<>();
@@ -29,7 +31,7 @@ final class CostMeter implements AutoCloseable {
         deployment
                 .processes()
                 .forEach((target, process) -> jvms.put(target, ProcessCost.jvm(process)));
-        firstAllocatedBytes = allocatedBytes();
+        firstAllocatedBytes = sumOf(ALLOCATED);
         firstCpuSeconds = cpuSeconds();
         sample();
         secondsByPool.clear();
@@ -66,7 +68,7 @@ final class CostMeter implements AutoCloseable {
     /** The pool of a thread, by the name that Linux has for it. */
     static String poolOf(String thread) {
         if (thread.matches("(GC Thread|G1 |VM Thread).*")) {
-            return "garbage collector";
+            return PhaseCost.COLLECTOR;
         }
         if (thread.matches("C[12] Compiler.*")) {
             return PhaseCost.COMPILER;
@@ -80,20 +82,29 @@ final class CostMeter implements AutoCloseable {
         return jvms.values().stream().mapToDouble(ProcessCost::cpuSeconds).sum();
     }
 
-    private double allocatedBytes() throws IOException, InterruptedException {
+    private double sumOf(String metric) throws IOException, InterruptedException {
         double bytes = 0;
         for (String target : jvms.keySet()) {
-            bytes += deployment.api(target).metric("go_memstats_alloc_bytes_total");
+            bytes += deployment.api(target).metric(metric);
         }
         return bytes;
     }
 
+    /** Ends the measurement, and then runs a full garbage collection in each JVM. */
     synchronized PhaseCost finish() throws IOException, InterruptedException {
         sample();
+        double cpuSeconds = cpuSeconds() - firstCpuSeconds;
+        double allocatedBytes = sumOf(ALLOCATED) - firstAllocatedBytes;
+        double liveHeapBytes = 0;
+        for (Map.Entry<String, Process> each : deployment.processes().entrySet()) {
+            ProcessCost.collectGarbage(each.getValue());
+            liveHeapBytes += deployment.api(each.getKey()).metric("go_memstats_heap_inuse_bytes");
+        }
         return new PhaseCost(
-                cpuSeconds() - firstCpuSeconds,
+                cpuSeconds,
                 Map.copyOf(secondsByPool),
-                allocatedBytes() - firstAllocatedBytes,
+                allocatedBytes,
+                liveHeapBytes,
                 megabytes.getAverage(),
                 megabytes.getMax());
     }

@@ -47,9 +47,9 @@ final class Duet implements Callable<Integer> {
     private static final String NOISE =
             """
             noise: with the same jar twice, the ratios differed from 1 by up to
-                                                  CPU time  allocation  memory
-              default size, idle machine                5%          1%      7%
-              smaller runs, saturated machine           9%          9%     45%
+                                                  CPU time  allocation  resident memory
+              default size, idle machine                5%          1%               7%
+              smaller runs, saturated machine           9%          9%              45%
             """;
 
     @Parameters(index = "0", paramLabel = "OLD", description = "the jar to compare with")
@@ -173,15 +173,21 @@ final class Duet implements Callable<Integer> {
                 both(side -> side.warmUp(warmUp.tenant(), question));
             }
         }
-        both(DuetSide::awaitIdle);
 
+        settle();
+        // Only now, or the first spans would be overdue and arrive in a burst.
         DuetLoad load = load(DaysOfTraces.TENANT, seconds);
         measure("Ingest", () -> ingest(load));
+        // Blocks are cut by the clock, and each has a fixed cost.
+        List<Integer> blocks = both(side -> side.blockCount(load.tenant()));
+        System.out.printf(
+                "blocks in the bucket: %d old, %d new%n", blocks.getFirst(), blocks.getLast());
+        settle();
         measure("Queries", () -> query(load));
 
         both(DuetSide::restartForCompaction);
         both(side -> side.compact(warmUp.tenant()));
-        both(DuetSide::awaitIdle);
+        settle();
         measure("Compaction", () -> both(side -> side.compact(load.tenant())));
     }
 
@@ -205,10 +211,14 @@ final class Duet implements Callable<Integer> {
         }
     }
 
-    private void measure(String phase, Work work) throws IOException, InterruptedException {
+    private void settle() throws IOException, InterruptedException {
+        both(DuetSide::awaitIdle);
         // Otherwise a phase's peak memory would be the heap that the phase before it has left.
         both(DuetSide::collectGarbage);
         both(DuetSide::awaitIdle);
+    }
+
+    private void measure(String phase, Work work) throws IOException, InterruptedException {
         List<CostMeter> meters = both(DuetSide::startMeter);
         try {
             work.run();

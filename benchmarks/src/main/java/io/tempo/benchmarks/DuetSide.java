@@ -155,6 +155,10 @@ final class DuetSide implements AutoCloseable {
         return this;
     }
 
+    int blockCount(String tenant) {
+        return BucketFiles.liveBlocks(blocks.resolve(tenant)).size();
+    }
+
     /** The warm-up has too few spans for the checks of some queries. */
     DuetSide warmUp(String tenant, Question question) throws IOException, InterruptedException {
         api.status(tenant, question.uri(), ServerApi.TIMEOUT);

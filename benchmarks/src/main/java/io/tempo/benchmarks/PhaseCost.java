@@ -11,16 +11,19 @@ import java.util.stream.Stream;
  * What the processes of one jar have used in a phase of a {@link Duet}.
  *
  * @param secondsByPool CPU time; in microservices mode, each name begins with its target
+ * @param liveHeapBytes after a full garbage collection at the end of the phase
  * @param meanMegabytes of resident memory
  */
 record PhaseCost(
         double cpuSeconds,
         Map<String, Double> secondsByPool,
         double allocatedBytes,
+        double liveHeapBytes,
         double meanMegabytes,
         long peakMegabytes) {
 
     static final String COMPILER = "JIT compiler";
+    static final String COLLECTOR = "garbage collector";
 
     /** A pool gets a row of its own if it has this share of the CPU time of either jar. */
     private static final double SHOWN_SHARE = 0.02;
@@ -34,10 +37,19 @@ record PhaseCost(
         table.append(row("CPU seconds", both, PhaseCost::cpuSeconds));
         table.append(
                 row(
-                        "CPU seconds without the " + COMPILER,
+                        "  without the " + COMPILER,
                         both,
-                        PhaseCost::secondsWithoutCompiler));
+                        cost -> cost.cpuSeconds - cost.secondsInAll(COMPILER)));
+        table.append(
+                row(
+                        "  without it and the " + COLLECTOR,
+                        both,
+                        cost ->
+                                cost.cpuSeconds
+                                        - cost.secondsInAll(COMPILER)
+                                        - cost.secondsInAll(COLLECTOR)));
         table.append(row("allocated MB", both, cost -> cost.allocatedBytes / 1e6));
+        table.append(row("live heap MiB at the end", both, cost -> cost.liveHeapBytes / (1 << 20)));
         table.append(row("mean resident MiB", both, PhaseCost::meanMegabytes));
         table.append(row("peak resident MiB", both, PhaseCost::peakMegabytes));
         table.append("CPU seconds by thread pool%n".formatted());
@@ -76,11 +88,11 @@ record PhaseCost(
         return secondsByPool.getOrDefault(pool, 0.0);
     }
 
-    private double secondsWithoutCompiler() {
-        return cpuSeconds
-                - secondsByPool.keySet().stream()
-                        .filter(pool -> pool.endsWith(COMPILER))
-                        .mapToDouble(this::seconds)
-                        .sum();
+    /** The CPU time of a pool in all processes. */
+    private double secondsInAll(String name) {
+        return secondsByPool.keySet().stream()
+                .filter(pool -> pool.endsWith(name))
+                .mapToDouble(this::seconds)
+                .sum();
     }
 }
