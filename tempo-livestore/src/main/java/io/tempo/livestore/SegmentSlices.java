@@ -21,14 +21,18 @@ import java.util.function.Supplier;
 /**
  * Divides the spans of a segment into {@link SegmentSlice}s as they arrive, and keeps what queries
  * derive from these. A piece ends with the traces that had begun when the piece before it ended, so
- * most of its traces are whole. Thread-safe.
+ * most of its traces are whole. At low rates, small pieces are provisional: they spare queries from
+ * summarizing the same spans again, until one large piece replaces them. Thread-safe.
  */
 final class SegmentSlices {
-    /** Twice the interval at which SDKs export. */
-    private static final long PIECE_MILLIS = 10_000;
+    /** The interval at which SDKs export. The open piece has the traces of one or two of these. */
+    private static final long PIECE_MILLIS = 5_000;
 
-    /** Fewer spans are judged in a moment, and their traces should not be split for it. */
-    private static final int LEAST_SPANS = 50_000;
+    /** Fewer spans are summarized in a moment, and their traces should not be split for it. */
+    private static final int LEAST_SPANS = 5_000;
+
+    /** Each piece repeats the names of its operations, and adds work to every job. */
+    private static final int LEAST_FINISHED_SPANS = 50_000;
 
     /**
      * The cache may take this share of the segment's memory. Rows take about a tenth for ordinary
@@ -41,6 +45,9 @@ final class SegmentSlices {
 
     /** The first cut is the beginning of the segment. */
     private final List<Cut> cuts = new ArrayList<>();
+
+    /** The index of the cut that ends the last finished piece. Later cuts are provisional. */
+    private int lastFinished;
 
     /** The least recently used comes first. */
     private final Map<List<Object>, Kept> kept = new LinkedHashMap<>(4, 0.75f, true);
@@ -57,8 +64,19 @@ final class SegmentSlices {
     private int taken;
     private long keptBytes;
 
-    /** The traces and spans before a cut, and when the next trace arrived, in unix milliseconds. */
-    private record Cut(int traces, int spans, long millis) {}
+    /**
+     * The traces and spans before a cut.
+     *
+     * @param firstSpan no later trace has a span before this one
+     * @param millis when the next trace arrived, in unix milliseconds
+     */
+    private record Cut(int traces, int spans, int firstSpan, long millis) {}
+
+    private enum State {
+        OPEN,
+        PROVISIONAL,
+        FINISHED
+    }
 
     /** The rows of a finished piece are {@code lasting}: every query needs them. */
     private record Kept(Object value, long bytes, boolean lasting) {}
@@ -73,15 +91,19 @@ final class SegmentSlices {
         int spanCount = columns.spanCount;
         segmentBytes = heapBytes;
         if (mark == null) {
-            mark = new Cut(0, 0, millis);
+            mark = new Cut(0, 0, 0, millis);
             cuts.add(mark);
         }
         if (millis - mark.millis >= PIECE_MILLIS) {
             Cut last = cuts.getLast();
             if (mark.traces > last.traces && spanCount - last.spans >= LEAST_SPANS) {
-                cuts.add(new Cut(mark.traces, spanCount, mark.millis));
+                if (spanCount - cuts.get(lastFinished).spans >= LEAST_FINISHED_SPANS) {
+                    lastFinished++;
+                    cuts.subList(lastFinished, cuts.size()).clear();
+                }
+                cuts.add(new Cut(mark.traces, spanCount, mark.spans, mark.millis));
             }
-            mark = new Cut(columns.traceCount, spanCount, millis);
+            mark = new Cut(columns.traceCount, spanCount, spanCount, millis);
         }
     }
 
@@ -104,7 +126,7 @@ final class SegmentSlices {
     }
 
     private static Cut endOf(SpanColumns columns) {
-        return new Cut(columns.traceCount, columns.spanCount, 0);
+        return new Cut(columns.traceCount, columns.spanCount, columns.spanCount, 0);
     }
 
     private List<SegmentSlice> until(SpanColumns columns, Cut end) {
@@ -112,7 +134,9 @@ final class SegmentSlices {
         for (int next = 1; next <= cuts.size(); next++) {
             boolean isLast = next == cuts.size() || cuts.get(next).spans > end.spans;
             Cut to = isLast ? end : cuts.get(next);
-            pieces.add(piece(columns, cuts.get(next - 1), to, !isLast));
+            State state =
+                    isLast ? State.OPEN : next > lastFinished ? State.PROVISIONAL : State.FINISHED;
+            pieces.add(new Piece(columns, cuts.get(next - 1), to, state, Long.MAX_VALUE));
             if (isLast) {
                 break;
             }
@@ -123,15 +147,16 @@ final class SegmentSlices {
     /** The pieces that no longer change, and that no earlier call has returned. */
     synchronized List<SegmentSlice> takeFinished(SpanColumns columns) {
         List<SegmentSlice> finished = new ArrayList<>();
-        for (; taken + 1 < cuts.size(); taken++) {
-            finished.add(piece(columns, cuts.get(taken), cuts.get(taken + 1), true));
+        for (; taken < lastFinished; taken++) {
+            finished.add(
+                    new Piece(
+                            columns,
+                            cuts.get(taken),
+                            cuts.get(taken + 1),
+                            State.FINISHED,
+                            Long.MAX_VALUE));
         }
         return finished;
-    }
-
-    private SegmentSlice piece(SpanColumns columns, Cut from, Cut to, boolean isFinished) {
-        var arrivals = new TraceLayout.Arrivals(from.traces, from.spans, to.traces, to.spans);
-        return new Piece(columns, arrivals, from.millis, Long.MAX_VALUE, isFinished);
     }
 
     /** The heap bytes of what is kept. */
@@ -163,43 +188,51 @@ final class SegmentSlices {
         }
     }
 
-    /** The spans that arrived between two cuts, of the traces with a span that starts by a time. */
+    /** The spans that arrived between two cuts, of the traces that may have begun by a time. */
     private final class Piece implements SegmentSlice {
         private final SpanColumns columns;
         private final TraceLayout.Arrivals arrivals;
-        private final long firstArrivalMillis;
+        private final Cut from;
+        private final Cut to;
         private final long latestStartNanos;
-        private final boolean isFinished;
+        private final State state;
         private final Supplier<Content> content = Suppliers.memoize(this::findContent);
 
         /** Its traces, the number of their spans, and the last of these. */
         private record Content(BitSet traces, int spans, int lastSpan) {}
 
-        Piece(
-                SpanColumns columns,
-                TraceLayout.Arrivals arrivals,
-                long millis,
-                long latestNanos,
-                boolean isFinished) {
+        Piece(SpanColumns columns, Cut from, Cut to, State state, long latestStartNanos) {
             this.columns = columns;
-            this.arrivals = arrivals;
-            this.firstArrivalMillis = millis;
-            this.latestStartNanos = latestNanos;
-            this.isFinished = isFinished;
+            this.from = from;
+            this.to = to;
+            this.arrivals = new TraceLayout.Arrivals(from.traces, from.spans, to.traces, to.spans);
+            this.latestStartNanos = latestStartNanos;
+            this.state = state;
         }
 
         private Content findContent() {
             int[] traceOf = columns.spanTrace;
             BitSet traces = new BitSet();
-            for (int span = 0; span < arrivals.toSpan(); span++) {
-                if (arrivals.has(traceOf[span], span)
-                        && columns.spanStartNanos[span] <= latestStartNanos) {
-                    traces.set(traceOf[span]);
+            BitSet later = new BitSet();
+            BitSet withRoot = new BitSet();
+            for (int span = from.firstSpan; span < to.spans; span++) {
+                if (arrivals.has(traceOf[span], span)) {
+                    (columns.spanStartNanos[span] <= latestStartNanos ? traces : later)
+                            .set(traceOf[span]);
+                    if (columns.spanParentId[span] == 0) {
+                        withRoot.set(traceOf[span]);
+                    }
                 }
+            }
+            // A fragment without a root may continue an earlier trace, as a consumer does. In the
+            // open piece, most such fragments are of new traces whose root is still on its way.
+            if (state != State.OPEN) {
+                later.andNot(withRoot);
+                traces.or(later);
             }
             int spans = 0;
             int last = -1;
-            for (int span = 0; span < arrivals.toSpan() && !traces.isEmpty(); span++) {
+            for (int span = from.firstSpan; span < arrivals.toSpan() && !traces.isEmpty(); span++) {
                 if (arrivals.has(traceOf[span], span) && traces.get(traceOf[span])) {
                     spans++;
                     last = span;
@@ -215,7 +248,7 @@ final class SegmentSlices {
 
         @Override
         public long firstArrivalMillis() {
-            return firstArrivalMillis;
+            return from.millis;
         }
 
         @Override
@@ -226,7 +259,7 @@ final class SegmentSlices {
 
         @Override
         public SegmentSlice startingBy(long nanos) {
-            Piece some = new Piece(columns, arrivals, firstArrivalMillis, nanos, false);
+            Piece some = new Piece(columns, from, to, state, nanos);
             return spanCount() < LEAST_SPANS || 2L * some.spanCount() > spanCount() ? this : some;
         }
 
@@ -240,7 +273,11 @@ final class SegmentSlices {
             put(
                     List.of(identity(), key),
                     new Kept(
-                            value, bytes + ENTRY_BYTES, isFinished && value instanceof TableFacts));
+                            value,
+                            bytes + ENTRY_BYTES,
+                            state == State.FINISHED
+                                    && latestStartNanos == Long.MAX_VALUE
+                                    && value instanceof TableFacts));
         }
 
         /** Some of the traces of the last piece stay the same while others arrive. */

@@ -18,20 +18,20 @@ import java.util.List;
 class SegmentSlicesTest {
 
     private static final long SECOND = 1_000_000_000;
-    private static final int TRACES_PER_SECOND = 5_000;
 
     private final TestSpans spans = new TestSpans();
     private final SegmentSlices pieces = new SegmentSlices();
+    private int tracesPerSecond = 5_000;
     private int seconds;
 
     /** Each trace gets its second span three seconds after its first. */
     private void receive(int more) {
         for (int end = seconds + more; seconds < end; seconds++) {
-            for (int i = 1; i <= TRACES_PER_SECOND; i++) {
-                long trace = (long) seconds * TRACES_PER_SECOND + i;
+            for (int i = 1; i <= tracesPerSecond; i++) {
+                long trace = (long) seconds * tracesPerSecond + i;
                 spans.begin(trace, 1, 0).time(seconds * SECOND, 1).end();
                 if (seconds >= 3) {
-                    spans.begin(trace - 3 * TRACES_PER_SECOND, 2, 1)
+                    spans.begin(trace - 3 * tracesPerSecond, 2, 1)
                             .time((seconds - 3) * SECOND, 1)
                             .end();
                 }
@@ -42,7 +42,7 @@ class SegmentSlicesTest {
 
     @Test
     void eachSpanIsInOnePieceAndLateSpansSplitNoTrace() {
-        receive(35);
+        receive(20);
         SpanColumns columns = spans.columns();
 
         List<TraceTable> tables = Lists.transform(pieces.of(columns), SegmentSlice::table);
@@ -56,7 +56,7 @@ class SegmentSlicesTest {
 
     @Test
     void theRowsOfAFinishedPieceAreMadeOnceAndCountAsMemory() {
-        receive(25);
+        receive(22);
         TableFacts rows = TableFacts.of(pieces.of(spans.columns()).getFirst());
         TableFacts.of(pieces.of(spans.columns()).getLast());
 
@@ -81,6 +81,59 @@ class SegmentSlicesTest {
         assertThat(TableFacts.keptWith(finished)).containsSame(rows);
         assertThat(finished.kept(0, String.class)).isNull();
         assertThat(finished.kept(99, String.class)).isNotNull();
+    }
+
+    /** A sixth of 10,000 spans a second. Earlier slices were summarized by earlier queries. */
+    @Test
+    void queryAtALowRateSummarizesAtMostTenSecondsOfSpans() {
+        tracesPerSecond = 800;
+        int onePush = 1_600;
+        receive(5);
+        summarizeUntil(seconds);
+        while (seconds < 72) {
+            receive(1);
+            // The sweep summarizes the finished slices.
+            pieces.takeFinished(spans.columns()).forEach(TableFacts::of);
+            assertThat(summarizeUntil(seconds))
+                    .as("second %d", seconds)
+                    .isBetween(1, 10 * 1_600 + onePush);
+        }
+        assertThat(pieces.of(spans.columns())).as("small slices are merged").hasSizeLessThan(5);
+    }
+
+    @Test
+    void queryOfAnEarlierRangeSummarizesNoSpans() {
+        tracesPerSecond = 800;
+        receive(45);
+        pieces.takeFinished(spans.columns()).forEach(TableFacts::of);
+        assertThat(summarizeUntil(20)).isZero();
+    }
+
+    @Test
+    void lateConsumerOfAnEarlierTraceIsKeptOnceItsSliceIsClosed() {
+        tracesPerSecond = 800;
+        receive(18);
+        spans.begin(1, 3, 1).time(18 * SECOND, 1).end();
+        receive(4);
+        assertThat(
+                        pieces.of(spans.columns()).stream()
+                                .skip(1)
+                                .map(piece -> piece.startingBy(SECOND).spanCount()))
+                .containsExactly(0, 1, 0);
+    }
+
+    /** Does what a job does, and returns the number of spans whose facts it had to build. */
+    private int summarizeUntil(int second) {
+        int summarized = 0;
+        for (SegmentSlice whole : pieces.of(spans.columns())) {
+            SegmentSlice piece =
+                    TableFacts.keptWith(whole).isPresent()
+                            ? whole
+                            : whole.startingBy(second * SECOND);
+            summarized += TableFacts.keptWith(piece).isPresent() ? 0 : piece.spanCount();
+            TableFacts.of(piece);
+        }
+        return summarized;
     }
 
     @Test

@@ -16,8 +16,8 @@ public interface SegmentSlice {
     TraceTable table();
 
     /**
-     * Returns the traces with a span that starts no later than {@code nanos} (unix time), or this
-     * whole piece if those traces have most of its spans.
+     * Returns the traces that may have begun by {@code nanos} (unix time), or this whole piece if
+     * it is small, or if those traces have most of its spans.
      */
     SegmentSlice startingBy(long nanos);
 
