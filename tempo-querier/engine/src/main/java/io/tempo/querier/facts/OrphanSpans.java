@@ -35,11 +35,14 @@ public record OrphanSpans(
     /** Builds the Bloom filters from the result lists of all {@link ListOrphans} jobs. */
     public static OrphanSpans of(List<PackedColumns> lists) {
         int all = 0;
+        int traces = 0;
         int failing = 0;
         int random = 0;
         int repeats = 0;
         HashIndex tops = new HashIndex(0);
         for (PackedColumns list : lists) {
+            boolean isFirst = true;
+            long previous = 0;
             for (int row = 0; row < list.rows(); row++) {
                 int parent = list.getInt(ListOrphans.PARENT_ID, row);
                 int id = list.getInt(ListOrphans.ID, row);
@@ -52,13 +55,20 @@ public record OrphanSpans(
                                     : 0;
                 }
                 all += parent == 0 ? 0 : 1;
-                failing += list.getInt(ListOrphans.HAS_ERRORS, row);
+                // The orphans of a trace follow each other.
+                long key = list.get(ListOrphans.KEY, row);
+                if (parent != 0 && (isFirst || key != previous)) {
+                    isFirst = false;
+                    previous = key;
+                    traces++;
+                    failing += list.getInt(ListOrphans.HAS_ERRORS, row);
+                }
                 random += list.getInt(ListOrphans.HAS_RANDOM_ID, row);
             }
         }
         OrphanSpans orphans =
                 new OrphanSpans(
-                        new KeyBloomFilter(all),
+                        new KeyBloomFilter(traces),
                         new KeyBloomFilter(failing),
                         new KeyBloomFilter(all),
                         all,

@@ -469,7 +469,7 @@ public final class FilteredTraces {
     public SeriesList routes(int stepSeconds, ReadWindow sample) throws InterruptedException {
         SeriesList routes = session.newSeriesList(stepSeconds);
         reader.ask(
-                new CountRoutes(choice().in(sample), stepSeconds),
+                new CountRoutes(choice().in(sample).undivided(), stepSeconds),
                 false,
                 (_, answer) -> {
                     routes.add(answer.routes());

@@ -29,6 +29,14 @@ public record SelectedTraces(
         return new SelectedTraces(window, "", split, new HashIndex(0), 1);
     }
 
+    /**
+     * Returns this selection for a query that treats whole and split traces alike. Without a
+     * filter, its jobs then need no Bloom filter.
+     */
+    public SelectedTraces undivided() {
+        return filter.isEmpty() ? ofAll(window, KeyBloomFilter.NONE) : this;
+    }
+
     /** Returns this selection for some of the traces of its window. */
     public SelectedTraces in(ReadWindow part) {
         return new SelectedTraces(part, filter, split, selected, splitWeight);
