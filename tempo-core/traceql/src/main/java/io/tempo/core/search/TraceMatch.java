@@ -92,6 +92,12 @@ public record TraceMatch(
                 traceId, rootService, rootName, startNanos, nanos, spanSets, services, details);
     }
 
+    /** The same trace with other matching spans. */
+    public TraceMatch withSpanSets(List<SpanSetMatch> sets) {
+        return new TraceMatch(
+                traceId, rootService, rootName, startNanos, durationNanos, sets, services, details);
+    }
+
     /** Memory that this takes, roughly. */
     public long memoryBytes() {
         long bytes = 400 + 120L * services.size() + details.memoryBytes();

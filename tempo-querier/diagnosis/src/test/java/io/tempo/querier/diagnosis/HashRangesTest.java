@@ -4,8 +4,10 @@ import static io.tempo.querier.frontend.IndexKit.TENANT;
 import static io.tempo.querier.frontend.PartialAnswers.unwanted;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.google.common.base.Splitter;
+import com.google.common.collect.Range;
 import com.google.common.primitives.Ints;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -34,8 +36,10 @@ import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.map.MapBuilder;
 import io.tempo.querier.diagnosis.requests.Requests;
+import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.facts.ListMatchingTraces;
 import io.tempo.querier.facts.ListOrphans;
 import io.tempo.querier.facts.ReadFragments;
 import io.tempo.querier.frontend.DiagnosisQueries;
@@ -80,6 +84,8 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /** Results do not depend on how traces are divided among Kafka partitions and their blocks. */
 final class HashRangesTest {
@@ -398,6 +404,113 @@ final class HashRangesTest {
         assertAnswers(store(spans, 4, section -> section < 1 ? 4 : section < 3 ? 16 : 8, 1));
         assertThat(jobs).anyMatch(job -> job.task() instanceof JoinTask);
         assertAnswers(store(spans, 4, section -> section < 2 ? 3 : 5, 1));
+    }
+
+    /** Searches a sample of the traces of a range. */
+    private List<WeightedTrace> sample(
+            IndexKit.Server server, long start, long end, ListMatchingTraces.Test test, int limit)
+            throws InterruptedException {
+        jobs.clear();
+        DiagnosisFilter range = DiagnosisFilter.of("", START + start, START + end);
+        ReadBudget budget = TestBudgets.of(100_000, 10_000, 2_000, 100);
+        return server.frontend.diagnose(
+                FrontendKit.query(),
+                queries -> {
+                    DiagnosisSession session =
+                            new DiagnosisSession(
+                                    queries, Instant.ofEpochSecond(START + 7200), budget, false);
+                    LongStream charge =
+                            LongStream.of(ListMatchingTraces.hashOf("payments", "charge"));
+                    return AttributeSampler.ofSpans(
+                                    FilteredTraces.of(session, range, range.seconds()))
+                            .stable()
+                            .pick(test, charge, limit)
+                            .search(range.spans("{ name = `charge` }"), 1);
+                });
+    }
+
+    private List<Job> searches() {
+        return jobs.stream().filter(job -> job.task() instanceof SearchTask).toList();
+    }
+
+    private static long charges(SpanColumns all, long start, long end, int leastStatus) {
+        return IntStream.range(0, all.spanCount)
+                .filter(span -> all.spanId[span] == 3 && all.spanStatusCode[span] >= leastStatus)
+                .mapToLong(span -> all.spanStartNanos[span] / SECOND - START)
+                .filter(second -> second >= start && second <= end)
+                .count();
+    }
+
+    @Test
+    void attributesAreReadFromOnePartitionAndNotAgainForAMovedRange() throws Exception {
+        IndexKit kit = store(manySpans(), 2, _ -> 6, 0);
+        kit.resultCacheBytes = 1 << 24;
+        try (IndexKit.Server server = kit.server()) {
+            List<WeightedTrace> sample =
+                    sample(server, 1000, 2400, ListMatchingTraces.Test.OPERATION, 150);
+            assertThat(sample).hasSizeBetween(140, 170);
+            assertThat(sample.stream().mapToDouble(WeightedTrace::weight).sum())
+                    .isGreaterThan(charges(manySpans(), 1000, 2400, 0) * 0.8);
+            assertThat(searches())
+                    .singleElement()
+                    .satisfies(job -> assertThat(((Scope.Shares) job.scope()).shares()).hasSize(2));
+            assertThat(jobs)
+                    .as("no job has a Bloom filter")
+                    .noneMatch(
+                            job ->
+                                    job.task() instanceof FactTask task
+                                            && task.message().getSerializedSize() > 2_000)
+                    .noneMatch(job -> job.task() instanceof JoinTask);
+
+            List<WeightedTrace> moved =
+                    sample(server, 1001, 2401, ListMatchingTraces.Test.OPERATION, 150);
+            assertThat(searches()).isEmpty();
+            assertThat(moved).hasSizeBetween(140, 170);
+        }
+    }
+
+    /** Recent data has all partitions in one source, and must not outweigh the blocks. */
+    @Test
+    void sampleOfFewPartitionsIsUniformOverBlocksAndRecentData() throws Exception {
+        try (IndexKit.Server server = store(manySpans(), 2, _ -> 6, 1).server()) {
+            List<WeightedTrace> sample =
+                    sample(server, 700, 2699, ListMatchingTraces.Test.OPERATION, 200);
+            for (long start : List.of(700L, 1700L)) {
+                double estimate =
+                        sample.stream()
+                                .filter(
+                                        one ->
+                                                Range.closedOpen(start, start + 1000)
+                                                        .contains(secondOfCharge(one)))
+                                .mapToDouble(WeightedTrace::weight)
+                                .sum();
+                assertThat(estimate)
+                        .isCloseTo(
+                                (double) charges(manySpans(), start, start + 999, 0),
+                                withinPercentage(30));
+            }
+        }
+    }
+
+    /** Failures become frequent in the rounded range, just after the exact one. */
+    @Test
+    void rareTracesAreSampledFromAllPartitionsAndOnlyFromTheExactRange() throws Exception {
+        try (IndexKit.Server server = store(manySpans(), 1, _ -> 6, 0).server()) {
+            assertThat(sample(server, 1200, 1799, ListMatchingTraces.Test.FAILED_OPERATION, 150))
+                    .allMatch(
+                            one ->
+                                    one.weight() == 1
+                                            && one.trace().startNanos() < (START + 1800) * SECOND)
+                    .hasSizeGreaterThanOrEqualTo((int) charges(manySpans(), 1200, 1799, 2));
+        }
+    }
+
+    private static long secondOfCharge(WeightedTrace one) {
+        return one.trace().spanSets().getFirst().spans().getFirst().startNanos() / SECOND - START;
+    }
+
+    private static SpanColumns manySpans() {
+        return traces(3_000);
     }
 
     @Test

@@ -36,11 +36,6 @@ import java.util.Set;
  */
 public final class DiagnosisQueries {
 
-    /** So few traces share no pages of their blocks, so small jobs read them side by side. */
-    private static final int FEW_TRACES = 500;
-
-    private static final int FEW_TRACES_PER_JOB = 128;
-
     private final QuerySession session;
     private final TraceLookup lookup;
     private final SharedJoins joins;
@@ -161,10 +156,9 @@ public final class DiagnosisQueries {
         byKey.forEach(
                 (key, source) ->
                         shares.put(source.tenant(), source.with(TraceIds.of(ids.get(key)))));
-        int tracesPerJob =
-                traces.size() <= FEW_TRACES ? FEW_TRACES_PER_JOB : JoinPlanner.TRACES_PER_JOB;
+
         return shares.asMap().values().stream()
-                .flatMap(ofTenant -> JoinPlanner.plan(task, ofTenant, tracesPerJob).stream())
+                .flatMap(ofTenant -> JoinPlanner.plan(task, ofTenant).stream())
                 .toList();
     }
 

@@ -3,8 +3,12 @@ package io.tempo.querier.diagnosis.changes;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.names.OperationNamer;
+import io.tempo.core.search.SpanMatch;
+import io.tempo.core.search.SpanSetMatch;
+import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.ExamplePaths;
 import io.tempo.querier.diagnosis.errors.FieldShares;
@@ -12,7 +16,9 @@ import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.ListMatchingTraces;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
 /**
@@ -25,6 +31,9 @@ public record BadCalls(Operation operation, long limitMicros) {
 
     private static final int SAMPLE_SIZE = 150;
     private static final int MAX_FIELDS = 2;
+
+    /** Up to this many calls of a trace are read together, the slow ones and the others. */
+    private static final int CALLS_PER_TRACE = 10;
 
     /** A value is reported only if at least this share of the slow or failed calls has it. */
     private static final double MIN_SHARE = 0.4;
@@ -83,8 +92,21 @@ public record BadCalls(Operation operation, long limitMicros) {
         if (paths.fields().isEmpty()) {
             return List.of();
         }
-        AttributeSampler all = AttributeSampler.ofSpans(population.everything());
+        AttributeSampler all = AttributeSampler.ofSpans(population.everything()).stable();
         AttributeSampler.Picked calls = all.withAny(List.of(operation), SAMPLE_SIZE);
+        DiagnosisFilter time = population.filter().everything();
+        if (!areFailures()) {
+            // One search reads the pages once, and its cached result serves any limit.
+            List<WeightedTrace> both =
+                    calls.search(time.spans("{ " + all() + " }", paths.select()), CALLS_PER_TRACE);
+            if (both.stream()
+                    .flatMap(one -> one.trace().spanSets().stream())
+                    .allMatch(set -> set.matched() <= CALLS_PER_TRACE)) {
+                Predicate<SpanMatch> isSlow = call -> call.durationNanos() > 1000 * limitMicros;
+                return distinctive(
+                        paths, firstCalls(both, isSlow), firstCalls(both, isSlow.negate()));
+            }
+        }
         AttributeSampler.Picked hit =
                 areFailures()
                         ? all.pick(
@@ -92,11 +114,39 @@ public record BadCalls(Operation operation, long limitMicros) {
                                 LongStream.of(operation.hash()),
                                 SAMPLE_SIZE)
                         : calls;
-        DiagnosisFilter time = population.filter().everything();
-        return FieldShares.distinctive(
-                        paths.fields(),
-                        hit.search(time.spans("{ " + bad() + " }", paths.select()), 1),
-                        calls.search(time.spans("{ " + others() + " }", paths.select()), 1))
+        return distinctive(
+                paths,
+                hit.search(time.spans("{ " + bad() + " }", paths.select()), 1),
+                calls.search(time.spans("{ " + others() + " }", paths.select()), 1));
+    }
+
+    /** Returns the traces with a call that passes a test, each with only the first such call. */
+    private static List<WeightedTrace> firstCalls(
+            List<WeightedTrace> traces, Predicate<SpanMatch> test) {
+        List<WeightedTrace> found = new ArrayList<>();
+        for (WeightedTrace one : traces) {
+            TraceMatch trace = one.trace();
+            List<SpanMatch> first =
+                    trace.spanSets().stream()
+                            .flatMap(set -> set.spans().stream())
+                            .filter(test)
+                            .limit(1)
+                            .toList();
+            if (!first.isEmpty()) {
+                found.add(
+                        new WeightedTrace(
+                                trace.withSpanSets(List.of(new SpanSetMatch(first, 1, List.of()))),
+                                one.weight(),
+                                one.key(),
+                                one.sources()));
+            }
+        }
+        return found;
+    }
+
+    private static List<ErrorImpact.Field> distinctive(
+            ExamplePaths paths, List<WeightedTrace> bad, List<WeightedTrace> others) {
+        return FieldShares.distinctive(paths.fields(), bad, others)
                 .filter(field -> field.values().getFirst().share() >= MIN_SHARE)
                 .limit(MAX_FIELDS)
                 .toList();

@@ -40,9 +40,11 @@ final class DifferingAttributes {
         FilteredTraces now = sides.now().population();
         FilteredTraces before = sides.before().population();
         int size = FieldShares.SAMPLE_SIZE;
-        AttributeSampler.Picked earlier = new AttributeSampler(before).withAny(roots, size);
+        AttributeSampler.Picked earlier =
+                new AttributeSampler(before).stable().withAny(roots, size);
         List<WeightedTrace> current =
-                paths.search(new AttributeSampler(now).withAny(roots, size), sides.current());
+                paths.search(
+                        new AttributeSampler(now).stable().withAny(roots, size), sides.current());
         List<WeightedTrace> baseline =
                 paths.search(
                         sides.current().overlaps(sides.baseline()) ? earlier.without(now) : earlier,

@@ -17,6 +17,7 @@ import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
 import io.tempo.querier.frontend.DiagnosisQueries.Located;
 import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.plan.FactPlan;
 import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
@@ -27,18 +28,27 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
  * Draws a sample of a {@link FilteredTraces}'s traces, so that their attributes can be read.
  * Reading attributes costs at least one Parquet page of every column in each row group that is
- * touched. So the sampler starts with a few row groups that are spread over the time range, and
- * adds more only if these have too few matching traces. Not thread-safe.
+ * touched. So the sampler starts with a few row groups of one Kafka partition ({@link HashPrefix})
+ * that are spread over the time range, and adds more only if these have too few matching traces.
+ * Not thread-safe.
  */
 public final class AttributeSampler {
 
     private static final int TRACES_PER_PAGE = 128;
+
+    /** A {@linkplain #stable stable} sample rounds its range to this fraction (1/n) or less. */
+    private static final int STEPS = 8;
+
+    /** It is used only if at least this share of its traces is in the exact range. */
+    private static final double MIN_INSIDE = 0.75;
 
     private final FilteredTraces population;
     private final DiagnosisSession session;
@@ -49,6 +59,8 @@ public final class AttributeSampler {
 
     private HashIndex excluded = new HashIndex(0);
 
+    private boolean isStable;
+
     /**
      * A sampled trace. {@code page} is equal for traces that are neighbours in a block, and so
      * probably share a Parquet page.
@@ -57,6 +69,9 @@ public final class AttributeSampler {
 
     /** A negative number stands for a page that no other sampled trace shares. */
     record Page(SourceId source, int number) {}
+
+    /** A sample, and the share that it has of the traces or pages that it may have. */
+    private record Drawn(Picked sample, double filled) {}
 
     /** The result of one job. */
     private record Listed(SourceSlice source, PackedColumns rows) {
@@ -70,8 +85,15 @@ public final class AttributeSampler {
      * A uniform sample of traces.
      *
      * @param weight how many stored traces each sampled trace represents
+     * @param read the traces that a search reads, which include the picks
+     * @param window the time from which these were drawn
      */
-    public record Picked(DiagnosisSession session, List<Pick> picks, double weight) {
+    public record Picked(
+            DiagnosisSession session,
+            List<Pick> picks,
+            double weight,
+            List<Located> read,
+            ReadWindow window) {
         /** Returns the ids of the sampled traces, with the blocks or segments that hold them. */
         public List<Located> traces() {
             return picks.stream().map(Pick::trace).toList();
@@ -81,10 +103,11 @@ public final class AttributeSampler {
         public Picked without(FilteredTraces other) throws InterruptedException {
             Set<Long> shared =
                     new AttributeSampler(other).among(picks.stream().mapToLong(Pick::key));
-            return new Picked(
-                    session,
-                    picks.stream().filter(one -> !shared.contains(one.key)).toList(),
-                    weight);
+            return where(one -> !shared.contains(one.key));
+        }
+
+        private Picked where(Predicate<Pick> test) {
+            return new Picked(session, picks.stream().filter(test).toList(), weight, read, window);
         }
 
         /**
@@ -95,7 +118,9 @@ public final class AttributeSampler {
                 throws InterruptedException {
             Map<TraceId, Pick> byId = new HashMap<>();
             picks.forEach(one -> byId.put(one.trace.id(), one));
-            return session.search(search, spans, traces()).stream()
+            DiagnosisFilter drawn = search.during(window.startSecond(), window.endSecond());
+            return session.search(drawn, spans, read).stream()
+                    .filter(match -> byId.containsKey(match.traceId()))
                     .map(
                             match -> {
                                 Pick pick = byId.get(match.traceId());
@@ -122,7 +147,7 @@ public final class AttributeSampler {
         this.population = population;
         this.session = population.session();
         this.joined = joined;
-        this.choice = choice;
+        this.choice = choice.undivided();
     }
 
     /**
@@ -158,6 +183,17 @@ public final class AttributeSampler {
         return this;
     }
 
+    /**
+     * Makes this sampler draw from a large time range rounded outwards, and returns it. A {@link
+     * Picked#search} then mostly reads the same traces after the range has moved a little, so the
+     * result cache serves it. Samples have only traces of the exact range, and may exceed their
+     * limit by an eighth.
+     */
+    public AttributeSampler stable() {
+        isStable = true;
+        return this;
+    }
+
     /** Samples up to {@code limit} traces that have a span of any of the given operations. */
     public Picked withAny(Collection<Operation> operations, int limit) throws InterruptedException {
         return pick(
@@ -172,9 +208,74 @@ public final class AttributeSampler {
      */
     public Picked pick(ListMatchingTraces.Test test, LongStream hashes, int limit)
             throws InterruptedException {
-        ListMatchingTraces query =
-                new ListMatchingTraces(choice, test, HashIndex.of(hashes), excluded, limit);
-        List<SourceSlice> scopes = population.readPlan().spreadRowGroups(choice.window());
+        HashIndex wanted = HashIndex.of(hashes);
+        ReadWindow exact = choice.window();
+        // The plan has no sources beyond its margin.
+        long step =
+                Math.min(
+                        Long.highestOneBit(population.filter().seconds() / STEPS),
+                        exact.marginSeconds());
+        if (isStable && step > 1 && isLarge(population)) {
+            ReadWindow rounded =
+                    exact.during(
+                            exact.startSecond() / step * step,
+                            (exact.endSecond() / step + 1) * step - 1);
+            Picked all =
+                    draw(
+                            new ListMatchingTraces(
+                                    choice.in(rounded),
+                                    test,
+                                    wanted,
+                                    excluded,
+                                    limit + limit / STEPS));
+            Picked inside = insideRange(all);
+            if (inside.picks.size() >= MIN_INSIDE * all.picks.size()) {
+                return inside;
+            }
+        }
+        return draw(new ListMatchingTraces(choice, test, wanted, excluded, limit));
+    }
+
+    private Picked insideRange(Picked sample) throws InterruptedException {
+        Set<SourceId> sources =
+                sample.read.stream()
+                        .flatMap(one -> one.sources().stream())
+                        .collect(Collectors.toSet());
+        Set<Long> inside =
+                among(
+                        sample.picks.stream().mapToLong(Pick::key),
+                        SelectedTraces.ofAll(choice.window(), KeyBloomFilter.NONE),
+                        source -> sources.contains(source.id()));
+        return sample.where(one -> inside.contains(one.key));
+    }
+
+    /** Draws from as few partitions as fill the sample. */
+    private Picked draw(ListMatchingTraces query) throws InterruptedException {
+        FactPlan plan = population.readPlan();
+        // The frontend adds split traces with errors from all partitions.
+        boolean needsAll =
+                query.test() == ListMatchingTraces.Test.ERROR
+                        || plan.samplesBlocks()
+                        || !isLarge(population);
+        HashPrefix prefix = needsAll ? HashPrefix.ALL : HashPrefix.atLeast(0, plan.sources());
+        while (true) {
+            Drawn drawn = draw(query, prefix);
+            if (drawn.filled >= 1 || prefix.equals(HashPrefix.ALL)) {
+                return drawn.sample;
+            }
+            // A tenth more than seems needed, which mostly saves a further round.
+            prefix = HashPrefix.atLeast(1.1 * prefix.share() / drawn.filled, plan.sources());
+        }
+    }
+
+    private Drawn draw(ListMatchingTraces query, HashPrefix prefix) throws InterruptedException {
+        int limit = query.limit();
+        FactPlan plan = population.readPlan();
+        List<SourceSlice> sources =
+                plan.sources().stream().filter(one -> prefix.shareOf(one) > 0).toList();
+        List<SourceSlice> scopes =
+                new FactPlan(plan.window(), sources, plan.coverage(), plan.join())
+                        .spreadRowGroups(query.window());
         Map<Long, Pick> found = new HashMap<>();
         // Each trace has a pseudo-random number from 0 to 1, and each row group returns up to
         // "limit" matches with the lowest numbers. For a fair sample, keep only the numbers that
@@ -197,7 +298,11 @@ public final class AttributeSampler {
                             scopes.subList(asked, end),
                             (source, answer) -> lists.add(new Listed(source, answer.list())));
             if (joined != null && population.reader().isJoinedInQueriers()) {
-                HashIndex keys = HashIndex.of(lists.stream().flatMapToLong(Listed::keys));
+                HashIndex keys =
+                        HashIndex.of(
+                                lists.stream()
+                                        .flatMapToLong(Listed::keys)
+                                        .filter(key -> joined.find(key) < 0));
                 joined =
                         joined.with(
                                 population.reader(),
@@ -206,12 +311,14 @@ public final class AttributeSampler {
                                 keys.size());
             }
             for (Listed listed : lists) {
-                double last = add(query, listed.source, listed.rows, found);
+                double last = add(query, listed, prefix.shareOf(listed.source), found);
                 share = listed.rows.rows() < limit ? share : Math.min(share, last);
             }
             asked = end;
         }
-        if (joined != null && test == ListMatchingTraces.Test.ERROR && found.size() < limit) {
+        if (joined != null
+                && query.test() == ListMatchingTraces.Test.ERROR
+                && found.size() < limit) {
             joined =
                     joined.with(
                             population.reader(),
@@ -222,42 +329,56 @@ public final class AttributeSampler {
         }
         List<Pick> picks = new ArrayList<>();
         Set<Page> pages = new HashSet<>();
+        int maxPages =
+                joined == null || !population.isSmall()
+                        ? ReadBudget.ATTRIBUTE_PAGES
+                        : Integer.MAX_VALUE;
         for (Pick next :
                 found.values().stream()
                         .sorted(Comparator.comparingDouble(Pick::samplingHash))
                         .toList()) {
             pages.add(next.page);
-            if (next.samplingHash > share
-                    || picks.size() == limit
-                    || (pages.size() > ReadBudget.ATTRIBUTE_PAGES
-                            && (joined == null || !population.isSmall()))) {
+            if (next.samplingHash > share || picks.size() == limit || pages.size() > maxPages) {
                 share = Math.min(share, next.samplingHash);
                 break;
             }
             picks.add(next);
         }
         double unread = (double) scopes.size() / Math.max(1, asked) / choice.window().share();
-        return new Picked(session, picks, unread / share);
+        return new Drawn(
+                new Picked(
+                        session,
+                        picks,
+                        unread / share / prefix.share(),
+                        picks.stream().map(Pick::trace).toList(),
+                        query.window()),
+                share < 1
+                        ? 1
+                        : Math.max(
+                                (double) picks.size() / limit, (double) pages.size() / maxPages));
     }
 
     /**
      * Adds the traces of one job's result list to {@code found}, and returns the highest {@link
      * ListMatchingTraces#SAMPLING_HASH} in the list.
+     *
+     * @param eligible the share of the source's traces that may be sampled. Their hashes are
+     *     stretched to 0 to 1
      */
     private double add(
-            ListMatchingTraces query,
-            SourceSlice source,
-            PackedColumns list,
-            Map<Long, Pick> found) {
+            ListMatchingTraces query, Listed listed, double eligible, Map<Long, Pick> found) {
+        SourceSlice source = listed.source;
+        PackedColumns list = listed.rows;
         double last = 0;
         for (int row = 0; row < list.rows(); row++) {
             long key = list.get(ListMatchingTraces.KEY, row);
             double samplingHash =
-                    Double.longBitsToDouble(list.get(ListMatchingTraces.SAMPLING_HASH, row));
+                    Double.longBitsToDouble(list.get(ListMatchingTraces.SAMPLING_HASH, row))
+                            / eligible;
             last = Math.max(last, samplingHash);
             int number = joined == null ? -1 : joined.find(key);
             JoinedTrace split = number < 0 ? null : joined.get(number);
-            if (split == null || passes(query, split)) {
+            if (samplingHash <= 1 && (split == null || passes(query, split))) {
                 TraceId id =
                         new TraceId(
                                 list.get(ListMatchingTraces.ID_HIGH, row),
@@ -323,28 +444,27 @@ public final class AttributeSampler {
      * population.
      */
     public Set<Long> among(LongStream keys) throws InterruptedException {
+        return among(keys, choice, _ -> true);
+    }
+
+    private Set<Long> among(LongStream keys, SelectedTraces traces, Predicate<SourceSlice> sources)
+            throws InterruptedException {
         HashIndex wanted = HashIndex.of(keys);
         Set<Long> found = new HashSet<>();
         population
                 .reader()
                 .ask(
                         new ListMatchingTraces(
-                                choice,
+                                traces,
                                 ListMatchingTraces.Test.KEY,
                                 wanted,
                                 excluded,
                                 Math.max(1, wanted.size())),
-                        false,
-                        (_, answer) ->
-                                IntStream.range(0, answer.list().rows())
-                                        .forEach(
-                                                row ->
-                                                        found.add(
-                                                                answer.list()
-                                                                        .get(
-                                                                                ListMatchingTraces
-                                                                                        .KEY,
-                                                                                row))));
+                        population.readPlan().rowGroups(traces.window(), false).stream()
+                                .filter(sources)
+                                .toList(),
+                        (source, answer) ->
+                                new Listed(source, answer.list()).keys().forEach(found::add));
         return found;
     }
 }

@@ -46,6 +46,12 @@ public final class DiagnosisSession {
     private static final int SEARCHES_PER_REQUEST = 4;
 
     private static final long MAX_EXAMPLE_BYTES = 4 << 20;
+
+    /** An example up to this size is kept, since several findings of a request may need it. */
+    private static final long KEPT_EXAMPLE_BYTES = 64 << 10;
+
+    private static final int KEPT_EXAMPLES = 8;
+
     private static final long MIN_COUNT_BYTES = 256 << 10;
 
     /** The bytes that one match without spans takes in a search result, rounded up. */
@@ -63,6 +69,7 @@ public final class DiagnosisSession {
     private final ReadBudget budget;
     private final boolean sharesJoins;
     private final Map<FactReader.Key, FactReader> readers = new HashMap<>();
+    private final Map<TraceQuery, TracesData> examples = new HashMap<>();
     private long heldBytes;
     private long joinBytes;
 
@@ -263,8 +270,17 @@ public final class DiagnosisSession {
         long most =
                 Math.min(MAX_EXAMPLE_BYTES, queries.maxWholeTraceBytes() / SEARCHES_PER_REQUEST);
         Bounds nanos = range.nanos();
-        return queries.trace(
-                new TraceQuery(id, TraceQuery.Where.EVERYWHERE, nanos.min(), nanos.max(), most));
+        TraceQuery query =
+                new TraceQuery(id, TraceQuery.Where.EVERYWHERE, nanos.min(), nanos.max(), most);
+        TracesData trace = examples.get(query);
+        if (trace == null) {
+            trace = queries.trace(query);
+            if (trace.getSerializedSize() <= KEPT_EXAMPLE_BYTES
+                    && examples.size() < KEPT_EXAMPLES) {
+                examples.put(query, trace);
+            }
+        }
+        return trace;
     }
 
     /**

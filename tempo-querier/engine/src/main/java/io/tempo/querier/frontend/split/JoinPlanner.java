@@ -42,7 +42,6 @@ public final class JoinPlanner {
     private static final int SOURCES_PER_JOB = 16;
 
     private final Task.OfTables<?> task;
-    private final int tracesPerJob;
 
     /** By ascending start. */
     private final List<SourceSlice> sources;
@@ -58,9 +57,8 @@ public final class JoinPlanner {
         int traces;
     }
 
-    private JoinPlanner(Task.OfTables<?> task, Collection<SourceSlice> shares, int tracesPerJob) {
+    private JoinPlanner(Task.OfTables<?> task, Collection<SourceSlice> shares) {
         this.task = task;
-        this.tracesPerJob = tracesPerJob;
         Comparator<SourceSlice> order =
                 Comparator.comparingLong((SourceSlice share) -> share.times().min())
                         .thenComparing(share -> share.stored().map(BlockMeta::blockId).toString());
@@ -73,19 +71,10 @@ public final class JoinPlanner {
      * from each source, and names no source twice.
      */
     public static List<PlannedJob> plan(Task.OfTables<?> task, Collection<SourceSlice> shares) {
-        return plan(task, shares, TRACES_PER_JOB);
-    }
-
-    /**
-     * Plans the jobs that join the split traces of some sources, newest first, with at most {@code
-     * tracesPerJob} traces in a job.
-     */
-    public static List<PlannedJob> plan(
-            Task.OfTables<?> task, Collection<SourceSlice> shares, int tracesPerJob) {
-        JoinPlanner planner = new JoinPlanner(task, shares, tracesPerJob);
+        JoinPlanner planner = new JoinPlanner(task, shares);
         TraceIds all = TraceIds.union(shares.stream().map(SourceSlice::traces).toList());
-        for (int from = 0; from < all.size(); from += tracesPerJob) {
-            planner.addRange(all.slice(from, Math.min(all.size(), from + tracesPerJob)));
+        for (int from = 0; from < all.size(); from += TRACES_PER_JOB) {
+            planner.addRange(all.slice(from, Math.min(all.size(), from + TRACES_PER_JOB)));
         }
         planner.open.values().forEach(planner::close);
         planner.jobs.sort(PlannedJob.NEWEST_FIRST);
@@ -134,7 +123,7 @@ public final class JoinPlanner {
         for (int source : holders) {
             batch.bySource.computeIfAbsent(source, _ -> new TraceIds.Builder()).add(id);
         }
-        if (++batch.traces == tracesPerJob) {
+        if (++batch.traces == TRACES_PER_JOB) {
             close(open.remove(key));
         }
     }

@@ -1,0 +1,44 @@
+package io.tempo.querier.diagnosis.traces;
+
+import io.tempo.core.model.HashRange;
+import io.tempo.querier.job.SourceSlice;
+
+import java.util.List;
+
+/**
+ * The trace ID hashes up to some value. Their traces are a uniform sample of any time range. With
+ * Kafka they lie in the blocks of a few partitions, so the other blocks need not be read.
+ *
+ * @param share of all hashes; above 0, and at most 1
+ */
+record HashPrefix(double share) {
+
+    static final HashPrefix ALL = new HashPrefix(1);
+
+    private static final double HASHES = HashRange.ALL.max() + 1.0;
+
+    /** The range of a block with fewer traces says little about where its partition ends. */
+    private static final int MIN_TRACES = 100;
+
+    /** A wider prefix saves too few blocks. */
+    private static final double MAX_SHARE = 0.75;
+
+    /** Returns the shortest prefix of at least a share that ends where a block's range does. */
+    static HashPrefix atLeast(double share, List<SourceSlice> sources) {
+        return new HashPrefix(
+                sources.stream()
+                        .flatMap(source -> source.stored().stream())
+                        .filter(block -> block.totalObjects() >= MIN_TRACES)
+                        .mapToDouble(block -> (double) (block.hashRange().max() + 1) / HASHES)
+                        .filter(end -> end >= share && end <= MAX_SHARE)
+                        .min()
+                        .orElse(1));
+    }
+
+    /** Returns the expected share of a source's traces that are in this prefix. */
+    double shareOf(SourceSlice source) {
+        HashRange range = source.hashRange();
+        double inside = share * HASHES - (double) range.min();
+        return Math.clamp(inside / (double) (range.max() - range.min() + 1), 0, 1);
+    }
+}
