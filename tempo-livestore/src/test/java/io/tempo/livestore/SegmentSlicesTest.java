@@ -31,7 +31,7 @@ class SegmentSlicesTest {
                 long trace = (long) seconds * tracesPerSecond + i;
                 spans.begin(trace, 1, 0).time(seconds * SECOND, 1).end();
                 if (seconds >= 3) {
-                    spans.begin(trace - 3 * tracesPerSecond, 2, 1)
+                    spans.begin(trace - 3L * tracesPerSecond, 2, 1)
                             .time((seconds - 3) * SECOND, 1)
                             .end();
                 }
