@@ -35,15 +35,13 @@ import java.util.stream.IntStream;
  *   <li>A sample for counting errors also gets a block for each error that it still lacks.
  * </ol>
  *
+ * <p>Unlike a {@link ScanSample}, this draws so few blocks that each can be read in several passes
+ * and with its neighbours, and each has a weight of its own, since a group of errors has no time
+ * step to be scaled by. Both use {@link ErrorBursts} and {@link SourceTimes}.
+ *
  * <p>The same blocks give the same sample, so the requests of a page agree. Immutable.
  */
 final class BlockSampler {
-    /** Bursts of one error are separate if they are further apart than this. */
-    private static final long BURST_GAP_SECONDS = 600;
-
-    /** The errors of a block with fewer of its traces in the range most likely lie outside. */
-    private static final double MIN_SHARE_FOR_ERRORS = 0.05;
-
     private final ReadWindow window;
     private final SourceTimes times;
     private final List<SourceSlice> sources;
@@ -88,7 +86,7 @@ final class BlockSampler {
         Map<SourceId, Integer> numbers = new HashMap<>();
         double[] scoredTraces = tracesInRange.clone();
         for (int block = 0; block < blocks.size(); block++) {
-            if (shareOf(blocks.get(block)) >= MIN_SHARE_FOR_ERRORS) {
+            if (shareOf(blocks.get(block)) >= ReadBudget.MIN_SHARE_FOR_ERRORS) {
                 numbers.put(blocks.get(block).id(), block);
                 scoredTraces[block] = (double) SourceSizes.tracesOf(blocks.get(block));
             }
@@ -230,7 +228,7 @@ final class BlockSampler {
                     || times.bulkOf(blocks.get(block)).lowerEndpoint()
                                     - times.bulkOf(blocks.get(own.getLast().getLast()))
                                             .upperEndpoint()
-                            > BURST_GAP_SECONDS) {
+                            > ReadBudget.BURST_GAP_SECONDS) {
                 own.add(new ArrayList<>());
             }
             own.getLast().add(block);

@@ -32,7 +32,7 @@ public sealed interface Coverage
     /**
      * Only the sums that indexes store are read.
      *
-     * @param fromDayFiles false if each block is asked, which is exact to the second
+     * @param fromDayFiles whether a day file has answered for any block; the others get a job
      */
     record Precomputed(boolean fromDayFiles) implements Coverage {}
 

@@ -5,6 +5,7 @@ import io.tempo.core.counts.Expansion;
 import io.tempo.core.split.SourceId;
 import io.tempo.querier.facts.join.JoinedTrace;
 import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.facts.scan.SelectedTraces;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SourceSlice;
 
@@ -39,9 +40,19 @@ public record FactPlan(
 
     /** Returns this plan for a smaller share of the traces, whose join fits in memory. */
     public FactPlan withShare(double share) {
-        return samplesBlocks() || share == window.share()
-                ? new FactPlan(window.withShare(share), sources, coverage, join)
-                : of(window.withShare(share), sources, join);
+        return share == window.share() ? this : in(window.withShare(share));
+    }
+
+    /** Returns the plan to read another window of the same sources. */
+    FactPlan in(ReadWindow other) {
+        return samplesBlocks()
+                ? new FactPlan(other, sources, coverage, join)
+                : of(other, sources, join);
+    }
+
+    /** Returns this plan for sums, after day files have answered for some of its blocks. */
+    public FactPlan fromDayFiles() {
+        return new FactPlan(window, sources, new Coverage.Precomputed(true), join);
     }
 
     /** Returns the sample; empty if every block is read. */
@@ -52,6 +63,12 @@ public record FactPlan(
     /** Returns whether only some blocks are read. */
     public boolean samplesBlocks() {
         return coverage instanceof BlockSample;
+    }
+
+    /** Returns whether every trace of a selection is read, and was tested against its filter. */
+    public boolean isExact(SelectedTraces choice) {
+        return withShare(choice.window().share()).coverage instanceof Coverage.Complete
+                && choice.splitWeight() == 1;
     }
 
     /** Returns the factor for what is counted in a source; 0 if it only completes split traces. */

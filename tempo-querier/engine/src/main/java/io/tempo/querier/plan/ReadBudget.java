@@ -88,37 +88,79 @@ public record ReadBudget(
     /** For examples, and for each of many incidents. */
     public static final SampleLimit SMALL_SAMPLE = new SampleLimit(4, 0, true, _ -> false);
 
+    /**
+     * Bursts of one error that are further apart are separate, and each may get a sampled block.
+     */
+    static final long BURST_GAP_SECONDS = 600;
+
+    /** The errors of a block with fewer of its traces in the range most likely lie outside. */
+    static final double MIN_SHARE_FOR_ERRORS = 0.05;
+
+    // Incidents and the map
+
+    /** The most incidents in a report, since describing one reads the facts of its whole time. */
+    public static final int MAX_INCIDENTS = 50;
+
+    /** Attributes are compared only for this many, since that reads their traces. */
+    public static final int INCIDENTS_WITH_ATTRIBUTES = 3;
+
+    /** Series times minutes; beyond about 200 series, the day before is read in longer steps. */
+    public static final long MAX_HISTORY_POINTS = 300_000;
+
     /** With more incidents, no jobs are left to complete the split traces of their samples. */
-    public static final int INCIDENTS_WITH_NEIGHBOURS = 6;
+    static final int INCIDENTS_WITH_NEIGHBOURS = 6;
 
     /**
      * No further incident is described after this many jobs. The rest of a request's 500 is for the
      * time series, the last incident, and the comparison of the first with its baseline.
      */
-    public static final int INCIDENT_JOBS = 260;
+    static final int INCIDENT_JOBS = 260;
 
     /** After this many of them, a large tenant's other incidents are described from samples. */
-    public static final int UNSAMPLED_INCIDENT_JOBS = 100;
+    static final int UNSAMPLED_INCIDENT_JOBS = 100;
 
     /** So is a longer incident, which alone would use up these jobs. */
-    public static final int UNSAMPLED_INCIDENT_SECONDS = 3 * 3600;
+    static final int UNSAMPLED_INCIDENT_SECONDS = 3 * 3600;
 
     /** A filter cannot use stored route series, so it looks back over at most this many traces. */
-    public static final double LOOK_BACK_TRACES = 1_000_000;
+    static final double LOOK_BACK_TRACES = 1_000_000;
 
     /** The slow requests of an incident are counted in a sample of this size. */
-    public static final double SLOW_REQUEST_TRACES = 100_000;
+    static final double SLOW_REQUEST_TRACES = 100_000;
 
     /**
      * Without a filter every trace that is read counts, so a range of twice that size reads fewer.
      */
-    public static final double UNFILTERED_SLOW_REQUEST_TRACES = 20_000;
+    static final double UNFILTERED_SLOW_REQUEST_TRACES = 20_000;
 
     /** That sample grows until it can be expected to have this many slow requests. */
-    public static final double MIN_SLOW_REQUESTS = 300;
+    static final double MIN_SLOW_REQUESTS = 300;
 
     /** The map of a long range starts no optional search after this many of its 500 jobs. */
     public static final int MAP_JOBS = 350;
+
+    // Samples of traces
+
+    /** Drawn uniformly, which shows a change in one request of a hundred about ten times. */
+    public static final int UNIFORM_TRACES = 1000;
+
+    /** Enough to test whether an error has become more frequent. */
+    public static final int TRACES_PER_ERROR = 30;
+
+    /** So that a rare root operation is compared too. */
+    public static final int TRACES_PER_ROOT = 12;
+
+    /** For all errors together, and again for all roots, so that the sample stays small. */
+    public static final int FURTHER_TRACES = 1200;
+
+    /** Of many errors or roots, the most frequent get this many each, since fewer show nothing. */
+    public static final int MIN_STRATUM_TRACES = 4;
+
+    /** The frontend builds a call tree of each sampled trace, so it draws fewer large ones. */
+    public static final int MAX_SAMPLED_SPANS = 300_000;
+
+    /** A smaller sample would show only chance, so this many are drawn however large they are. */
+    public static final int MIN_SAMPLED_TRACES = 50;
 
     /**
      * Attributes are first sampled from this many row groups; each costs a page of every column.
@@ -127,6 +169,31 @@ public record ReadBudget(
 
     /** In a large range, the traces of such a sample lie on at most this many pages of a column. */
     public static final int ATTRIBUTE_PAGES = 60;
+
+    // Joins of split traces
+
+    /** A request may join the current range, the baseline, and once more to count calls. */
+    public static final int JOINS_PER_REQUEST = 3;
+
+    /** The memory for a join is estimated from its orphans, before their facts are read. */
+    public static final long BYTES_PER_ORPHAN = 120;
+
+    /** What an orphan adds if its trace has errors, whose facts have messages and types. */
+    public static final long BYTES_PER_FAILING_ORPHAN = 360;
+
+    /** Outcomes may take this fraction (1/n) of the memory for joins; others are computed again. */
+    public static final int JUDGEMENTS_DIVISOR = 12;
+
+    /**
+     * Route series share the memory for joins. This is several times the size of a cell, because a
+     * list of series may grow to twice its limit, and a request may have two lists.
+     */
+    public static final long SERIES_BYTES_PER_CELL = 80;
+
+    /**
+     * The parts of a filter such as {@code {a} >> {b}} that narrow it down; each costs a search.
+     */
+    public static final int MAX_FRAGMENT_FILTERS = 3;
 
     /** Every job gets the orphans in three Bloom filters, which must fit in one message. */
     public static final long MAX_ORPHANS = 1_200_000;

@@ -22,6 +22,7 @@ import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SourceSlice;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -215,9 +216,78 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
         return new FactPlan(time, some, new Coverage.Subset(Optional.empty()), NONE);
     }
 
-    /** Plans to add up what indexes have precomputed for all traces of a time. */
-    public FactPlan sums(List<SourceSlice> all, ReadWindow time, boolean fromDayFiles) {
-        return new FactPlan(time, near(all, time, 0), new Coverage.Precomputed(fromDayFiles), NONE);
+    /** Plans to add up what the index of each block has precomputed for all traces of a time. */
+    public FactPlan sums(List<SourceSlice> all, ReadWindow time) {
+        return new FactPlan(time, near(all, time, 0), new Coverage.Precomputed(false), NONE);
+    }
+
+    /**
+     * Returns the limits of a search for incidents.
+     *
+     * @param hasLongSteps whether the range is too long for the steps of stored route series
+     */
+    public IncidentLimits incidents(List<SourceSlice> all, ReadWindow time, boolean hasLongSteps)
+            throws MissingStatistics {
+        long dayBefore = Math.max(0, time.startSecond() - Duration.ofDays(1).toSeconds());
+        return new IncidentLimits(
+                hasLongSteps && isLong(all, time),
+                isLong(all, ReadWindow.of(dayBefore, time.endSecond())));
+    }
+
+    /**
+     * Returns how many seconds before a Unix second the traces of a filter are searched for
+     * incidents. That is halved from {@code most} until it fits, or is at most {@code enough}.
+     */
+    public long lookBack(List<SourceSlice> all, long second, long most, long enough)
+            throws MissingStatistics {
+        long back = most;
+        while (back > enough
+                && tracesIn(all, ReadWindow.of(second - back, second))
+                        > ReadBudget.LOOK_BACK_TRACES) {
+            back /= 2;
+        }
+        return back;
+    }
+
+    /** Returns whether a time has more traces than the baseline of an incident needs. */
+    public boolean exceedsBaseline(List<SourceSlice> all, ReadWindow time)
+            throws MissingStatistics {
+        return tracesIn(all, time) > budget.baselineTraces();
+    }
+
+    /** Returns whether one join of a UI page's time is cheaper than a join for each part of it. */
+    public boolean joinsPageOnce(List<SourceSlice> all, ReadWindow time) throws MissingStatistics {
+        return tracesIn(all, time) <= budget.pageTraces();
+    }
+
+    /**
+     * Returns the traces of a window that give the route series of a filter with so many matches.
+     */
+    public ReadWindow routeSample(ReadWindow window, double matches) {
+        return window.sampledAt(budget.sampleTraces() / matches);
+    }
+
+    /**
+     * Plans to count the slow requests of an incident.
+     *
+     * @param traces the plan for all traces of its time, or of a longer one
+     * @param window those of these traces that may be read
+     * @param expected about how many stored requests are slow
+     */
+    public FactPlan slowRequests(
+            List<SourceSlice> all,
+            FactPlan traces,
+            ReadWindow window,
+            boolean isFiltered,
+            double expected)
+            throws MissingStatistics {
+        double stored = tracesIn(all, window);
+        double read =
+                !isFiltered && stored > 2 * ReadBudget.SLOW_REQUEST_TRACES
+                        ? ReadBudget.UNFILTERED_SLOW_REQUEST_TRACES
+                        : ReadBudget.SLOW_REQUEST_TRACES;
+        return traces.in(
+                window.sampledAt(Math.max(read / stored, ReadBudget.MIN_SLOW_REQUESTS / expected)));
     }
 
     /** Returns how many seconds beyond a time the spans of its traces are looked for. */

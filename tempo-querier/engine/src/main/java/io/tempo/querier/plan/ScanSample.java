@@ -35,6 +35,10 @@ import java.util.function.ToDoubleFunction;
  * scaled up to the traces of all scans in the interval ({@link SourceTimes}). Recent data is
  * scanned completely, and so are the blocks with the largest bursts of errors, or at the time that
  * {@code compare} selects.
+ *
+ * <p>A chart needs data in every interval, and reads it in one pass without joins. So this draws
+ * hundreds of row groups and weights intervals, where {@link BlockSampler} draws a few whole blocks
+ * and weights these.
  */
 public final class ScanSample implements Coverage {
 

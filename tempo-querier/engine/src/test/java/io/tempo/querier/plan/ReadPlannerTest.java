@@ -226,6 +226,49 @@ final class ReadPlannerTest {
         assertThat(facts(all, over(6), false, false).join()).isEqualTo(IN_FRONTEND);
     }
 
+    @Test
+    void incidentsAreDescribedFromSmallSamplesOnlyIfTheyAreCostly() {
+        List<SourceSlice> all = blocks(200, 1_000_000);
+        ReadWindow lastHour = ReadWindow.of(over(194).endSecond() + 1, over(200).endSecond());
+
+        IncidentLimits ofHour = plan(planner -> planner.incidents(all, lastHour, false));
+        IncidentLimits ofDay = plan(planner -> planner.incidents(all, over(200), true));
+
+        assertThat(ofHour).isEqualTo(new IncidentLimits(false, true));
+        assertThat(ofHour.sampleOf(300, 7, 100)).isEqualTo(ReadBudget.COMPARED_SAMPLE);
+        assertThat(ofHour.sampleOf(300, 7, 101)).isEqualTo(ReadBudget.SMALL_SAMPLE);
+        assertThat(ofHour.sampleOf(4 * 3600, 7, 0)).isEqualTo(ReadBudget.SMALL_SAMPLE);
+        assertThat(ofDay.sampleOf(300, 6, 0)).isEqualTo(ReadBudget.SMALL_SAMPLE.withNeighbours());
+    }
+
+    @Test
+    void filterLooksBackLessWithMoreTraffic() {
+        long start = over(12).endSecond();
+
+        assertThat(
+                        this.<Long>plan(
+                                planner -> planner.lookBack(blocks(20, 1_000), start, 4_800, 600)))
+                .isEqualTo(4_800);
+        assertThat(
+                        this.<Long>plan(
+                                planner ->
+                                        planner.lookBack(blocks(20, 400_000), start, 4_800, 600)))
+                .isEqualTo(1_200);
+    }
+
+    @Test
+    void sampleOfSlowRequestsGrowsIfTheyAreRare() {
+        List<SourceSlice> all = blocks(6, 100_000);
+        FactPlan traces = facts(all, over(6), false, false);
+
+        FactPlan frequent =
+                plan(planner -> planner.slowRequests(all, traces, over(6), false, 50_000));
+        FactPlan rare = plan(planner -> planner.slowRequests(all, traces, over(6), false, 200));
+
+        assertThat(frequent.coverage()).isEqualTo(new Coverage.FirstRows(1.0 / 16));
+        assertThat(rare.coverage()).isEqualTo(Coverage.Complete.ALL);
+    }
+
     private static List<PlannedJob> scans(Task.OfTables<?> task) {
         return blocks(1_000, 1_000_000).reversed().stream()
                 .map(

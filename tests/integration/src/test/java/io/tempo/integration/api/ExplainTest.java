@@ -85,7 +85,9 @@ class ExplainTest {
             assertThat(report.path("totals").path("jobs").asInt()).as(route).isPositive();
             assertThat(explained).as(route).isEqualTo(client.json("/api/" + route + "?explain=0" + window));
         }
-        assertThat(reads(client.json("/api/incidents?explain=1" + window).path("explain"))).contains("facts, sums of day files, none");
+        assertThat(reads(client.json("/api/incidents?explain=1" + window).path("explain")))
+                .contains("facts, sums of blocks, none")
+                .doesNotContain("facts, sums of day files, none");
     }
 
     @Test

@@ -17,6 +17,7 @@ import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.ReportNumbers;
 import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.plan.IncidentLimits;
 import io.tempo.querier.plan.ReadBudget;
 import io.tempo.querier.plan.SampleLimit;
 
@@ -41,23 +42,11 @@ import java.util.stream.Stream;
  */
 public final class Incidents {
 
-    /**
-     * The most incidents in a report, since describing each one reads the summaries of all traces
-     * in its time.
-     */
-    private static final int MAX_INCIDENTS = 50;
-
     /** A fault that returns within this time is listed again, but counts as the same. */
     public static final Duration RECURRENCE = Duration.ofMinutes(15);
 
     /** Steps that are longer still would dilute an outage of five minutes too much. */
     private static final int MAX_LENGTHENING = 3;
-
-    /**
-     * Attributes are compared only for this many incidents, since that requires reading their
-     * traces.
-     */
-    private static final int WITH_ATTRIBUTES = 3;
 
     /**
      * How many steps after the range are read to see whether an incident has ended. The second
@@ -104,11 +93,7 @@ public final class Incidents {
     private final long rangeEnd;
     private final SeriesReader reader;
 
-    /** Whether the range has more than six hours, and too many blocks to run a job for each. */
-    private final boolean isLong;
-
-    /** Whether the range and the day before it have too many blocks for that. */
-    private final boolean isLarge;
+    private final IncidentLimits limits;
 
     /** All detected incidents, including those that ended before the queried range. */
     private final List<DetectedIncident> detections = new ArrayList<>();
@@ -142,27 +127,21 @@ public final class Incidents {
         MASKED_MESSAGE
     }
 
-    private Incidents(DiagnosisSession session, DiagnosisFilter filter)
-            throws InterruptedException {
-        this(session, filter, false);
-    }
-
     private Incidents(DiagnosisSession session, DiagnosisFilter filter, boolean isQuick)
             throws InterruptedException {
         this.isQuick = isQuick;
         this.session = session;
         this.filter = filter;
         int step = TimeGrid.stepFor(filter.seconds());
-        isLong = step > RouteSeries.STEP_SECONDS && session.isLong(filter);
+        limits =
+                session.decide(
+                        (planner, all) ->
+                                planner.incidents(
+                                        all, filter.window(), step > RouteSeries.STEP_SECONDS));
         rangeEnd =
                 Math.clamp(
                         session.now().getEpochSecond(), filter.startSeconds(), filter.endSeconds());
-        stepSeconds = isLong ? fittingStep(TimeGrid.summedStepFor(step)) : step;
-        isLarge =
-                session.isLong(
-                        filter.during(
-                                Math.max(0, filter.startSeconds() - TimeGrid.DAY_SECONDS),
-                                filter.endSeconds()));
+        stepSeconds = limits.isLong() ? fittingStep(TimeGrid.summedStepFor(step)) : step;
         reader = new SeriesReader(session, stepSeconds, rangeEnd);
         findInAllTraces();
         if (!filter.isEverything()) {
@@ -198,7 +177,7 @@ public final class Incidents {
     public static IncidentReport find(
             DiagnosisSession session, DiagnosisFilter filter, Set<Detail> details)
             throws InterruptedException {
-        Incidents all = new Incidents(session, filter);
+        Incidents all = new Incidents(session, filter, false);
         return all.report(all.rated(one -> one.isIn(filter)), details);
     }
 
@@ -225,7 +204,8 @@ public final class Incidents {
             throws InterruptedException {
         long hour = TimeGrid.HOUR_SECONDS;
         long start = Math.max(0, id.second() - hour / 4);
-        Incidents all = new Incidents(session, DiagnosisFilter.of(query, start, start + hour));
+        Incidents all =
+                new Incidents(session, DiagnosisFilter.of(query, start, start + hour), false);
         Optional<RatedIncident> found = all.nearest(id, _ -> MOVED_SECONDS);
         long last =
                 Math.min(session.now().getEpochSecond(), id.second() + TimeGrid.DAY_SECONDS + hour);
@@ -236,7 +216,8 @@ public final class Incidents {
             Incidents later =
                     new Incidents(
                             session,
-                            DiagnosisFilter.of(query, isRecent ? start : last - hour / 4, last));
+                            DiagnosisFilter.of(query, isRecent ? start : last - hour / 4, last),
+                            false);
             Optional<RatedIncident> whole =
                     later.nearest(
                             id, one -> Math.max(MOVED_SECONDS, (one.end() - one.start()) / 2));
@@ -271,7 +252,7 @@ public final class Incidents {
     public static List<FaultState> states(
             DiagnosisSession session, DiagnosisFilter filter, Severity described)
             throws InterruptedException {
-        Incidents all = new Incidents(session, filter);
+        Incidents all = new Incidents(session, filter, false);
         List<RatedIncident> found =
                 new ArrayList<>(all.rated(one -> one.isIn(filter) || !one.hasRecovered()));
         found.sort(WORST_FIRST);
@@ -302,7 +283,7 @@ public final class Incidents {
         for (int after : STEPS_AFTER) {
             long horizon = horizonAfter((long) after * stepSeconds);
             SeriesSet series = reader.read(gridUpTo(horizon));
-            Set<SeriesKey> skipped = isLong ? SlowestSeries.beyondLimit(series) : Set.of();
+            Set<SeriesKey> skipped = limits.isLong() ? SlowestSeries.beyondLimit(series) : Set.of();
             if (!skipped.isEmpty()) {
                 warnings.add(
                         "In this long time range, only the routes and dependencies with the longest"
@@ -344,12 +325,9 @@ public final class Incidents {
     private void findInFilteredTraces() throws InterruptedException {
         long start = filter.startSeconds();
         long wholeBack = start - gridUpTo(start).fineSecond();
-        long back = wholeBack;
-        while (back > Math.min(filter.seconds(), (long) TimeGrid.USUAL * stepSeconds)
-                && session.tracesIn(filter.during(start - back, start))
-                        > ReadBudget.LOOK_BACK_TRACES) {
-            back /= 2;
-        }
+        long enough = Math.min(filter.seconds(), (long) TimeGrid.USUAL * stepSeconds);
+        long back =
+                session.decide((planner, all) -> planner.lookBack(all, start, wholeBack, enough));
         long end =
                 horizonAfter(back == wholeBack ? (long) STEPS_AFTER.getFirst() * stepSeconds : 0);
         DiagnosisFilter time = filter.during(start - back, end);
@@ -391,8 +369,8 @@ public final class Incidents {
             return Optional.empty();
         }
         ReadWindow all = filtered.choice().window();
-        ReadWindow sample =
-                all.sampledAt(session.budget().sampleTraces() / filtered.unsplitTraces());
+        double matches = filtered.unsplitTraces();
+        ReadWindow sample = session.decide((planner, _) -> planner.routeSample(all, matches));
         if (sample.equals(all)) {
             return Optional.empty();
         }
@@ -493,13 +471,16 @@ public final class Incidents {
     private Map<RatedIncident, Optional<Incident>> describe(
             List<RatedIncident> worstFirst, Set<Detail> details) throws InterruptedException {
         jobsOfDetection = session.queries().jobs();
-        List<RatedIncident> chosen = worstFirst.stream().limit(MAX_INCIDENTS).toList();
+        List<RatedIncident> chosen = worstFirst.stream().limit(ReadBudget.MAX_INCIDENTS).toList();
         List<RatedIncident> withAttributes =
-                chosen.stream().sorted(AS_LISTED).limit(WITH_ATTRIBUTES).toList();
+                chosen.stream()
+                        .sorted(AS_LISTED)
+                        .limit(ReadBudget.INCIDENTS_WITH_ATTRIBUTES)
+                        .toList();
         Set<Detail> others = Sets.difference(details, Set.of(Detail.ATTRIBUTES));
         Map<RatedIncident, Optional<Incident>> described = new LinkedHashMap<>();
         for (RatedIncident one : chosen) {
-            if (jobsOfDescribing() > ReadBudget.INCIDENT_JOBS) {
+            if (!limits.hasJobsLeft(jobsOfDescribing())) {
                 break;
             }
             described.put(
@@ -527,15 +508,7 @@ public final class Incidents {
                                 && error.service().equals(subject.service())
                                 && (subject.operation().isEmpty()
                                         || error.operation().equals(subject.operation()));
-        boolean isCostly =
-                jobsOfDescribing() > ReadBudget.UNSAMPLED_INCIDENT_JOBS
-                        || detected.end() - detected.start()
-                                > ReadBudget.UNSAMPLED_INCIDENT_SECONDS;
-        SampleLimit small =
-                incidents <= ReadBudget.INCIDENTS_WITH_NEIGHBOURS
-                        ? ReadBudget.SMALL_SAMPLE.withNeighbours()
-                        : ReadBudget.SMALL_SAMPLE;
-        return (isLong || (isLarge && isCostly) ? small : ReadBudget.COMPARED_SAMPLE)
+        return limits.sampleOf(detected.end() - detected.start(), incidents, jobsOfDescribing())
                 .focusedOn(focus);
     }
 
@@ -566,8 +539,9 @@ public final class Incidents {
      */
     private boolean isTooLong(long start, long end) throws InterruptedException {
         return filter.isEverything()
-                && !isLong
-                && session.tracesIn(filter.during(start, end)) > session.budget().baselineTraces();
+                && !limits.isLong()
+                && session.decide(
+                        (planner, all) -> planner.exceedsBaseline(all, ReadWindow.of(start, end)));
     }
 
     /**

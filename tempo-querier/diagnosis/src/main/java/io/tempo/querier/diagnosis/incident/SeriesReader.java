@@ -5,6 +5,7 @@ import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -20,12 +21,6 @@ final class SeriesReader {
     static final long RECENT_SECONDS = 60;
 
     private static final int HISTORY_STEP_SECONDS = 60;
-
-    /**
-     * If series times minutes exceed this, incidents are compared with the day before in steps of
-     * ten minutes. That is the case from about 200 series on.
-     */
-    private static final long MAX_HISTORY_POINTS = 300_000;
 
     private final DiagnosisSession session;
     private final int stepSeconds;
@@ -101,7 +96,8 @@ final class SeriesReader {
 
     private SeriesSet history(long start, long end) throws InterruptedException {
         long points = searched.keys().size() * (end - start) / HISTORY_STEP_SECONDS;
-        boolean isSmall = stepSeconds <= HISTORY_STEP_SECONDS && points <= MAX_HISTORY_POINTS;
+        boolean isSmall =
+                stepSeconds <= HISTORY_STEP_SECONDS && points <= ReadBudget.MAX_HISTORY_POINTS;
         if (!isSmall && start >= searched.grid().firstSecond()) {
             return searched;
         }

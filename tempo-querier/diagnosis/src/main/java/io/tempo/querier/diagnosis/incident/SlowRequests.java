@@ -27,7 +27,7 @@ import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
 import io.tempo.querier.job.SourceSlice;
-import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.plan.FactPlan;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -119,22 +119,23 @@ public final class SlowRequests {
                 time.isEverything()
                         ? SelectedTraces.ofAll(time.window(), KeyBloomFilter.NONE)
                         : population.choice();
-        double stored = slow.session.tracesIn(time);
-        double read =
-                time.isEverything() && stored > 2 * ReadBudget.SLOW_REQUEST_TRACES
-                        ? ReadBudget.UNFILTERED_SLOW_REQUEST_TRACES
-                        : ReadBudget.SLOW_REQUEST_TRACES;
-        slow.window =
-                all.window()
-                        .sampledAt(
-                                Math.max(read / stored, ReadBudget.MIN_SLOW_REQUESTS / expected));
-        SelectedTraces choice = all.in(slow.window);
         FactReader reader = population.reader();
-        slow.isExact = choice.weightOfSplit() == 1 && !reader.plan().samplesBlocks();
+        FactPlan plan =
+                slow.session.plan(
+                        (planner, sources) ->
+                                planner.slowRequests(
+                                        sources,
+                                        reader.plan(),
+                                        all.window(),
+                                        !time.isEverything(),
+                                        expected));
+        slow.window = plan.window();
+        SelectedTraces choice = all.in(slow.window);
+        slow.isExact = plan.isExact(choice);
         reader.ask(
                 new ListSlowRequests(choice, slowBuckets),
                 false,
-                (source, answer) -> slow.add(source, answer, reader.plan().weightOf(source.id())));
+                (source, answer) -> slow.add(source, answer, plan.weightOf(source.id())));
         return slow;
     }
 

@@ -23,7 +23,9 @@ import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.plan.FactPlan;
 import io.tempo.querier.plan.JoinStrategy;
+import io.tempo.querier.plan.MissingStatistics;
 import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.plan.ReadPlanner;
 
 import java.time.Instant;
 import java.util.Collection;
@@ -50,13 +52,6 @@ public final class DiagnosisSession {
 
     /** The bytes that one match without spans takes in a search result, rounded up. */
     private static final long POSITION_BYTES = 500;
-
-    /**
-     * The bytes to budget for one cell of a route's time series, which is one time step and
-     * duration bucket. This is several times a cell's real size, because a {@link SeriesList} may
-     * grow to twice its limit, and a request may have two such lists.
-     */
-    private static final long SERIES_BYTES_PER_CELL = 80;
 
     private final DiagnosisQueries queries;
     private final Instant now;
@@ -106,23 +101,38 @@ public final class DiagnosisSession {
     }
 
     /** Makes a plan, and returns its reader. An earlier reader of the same traces is reused. */
-    FactReader read(Planning.Step<FactPlan> step) throws InterruptedException {
-        FactReader reader = new FactReader(this, planning().plan(budget, step));
+    FactReader read(Decision<FactPlan> decision) throws InterruptedException {
+        FactReader reader = new FactReader(this, plan(decision));
         boolean isReusable =
                 !reader.plan().samplesBlocks() && reader.plan().join() != JoinStrategy.Simple.NONE;
         return isReusable ? readers.computeIfAbsent(reader.key(), _ -> reader) : reader;
     }
 
+    /** A call of the planner, with all sources of the tenants. It must have no side effects. */
+    @FunctionalInterface
+    public interface Decision<T> {
+        T of(ReadPlanner planner, List<SourceSlice> all) throws MissingStatistics;
+    }
+
+    /** Returns a decision of the planner, which {@code explain} does not show. */
+    public <T> T decide(Decision<T> decision) throws InterruptedException {
+        List<SourceSlice> all = facts().sources();
+        return planning().decide(budget, planner -> decision.of(planner, all));
+    }
+
+    /** Returns a plan, and reports it to {@code explain}. */
+    public FactPlan plan(Decision<FactPlan> decision) throws InterruptedException {
+        return planning().report(decide(decision));
+    }
+
     /** Returns whether a time range, without its filter, is too large for a job for each block. */
     public boolean isLong(DiagnosisFilter time) throws InterruptedException {
-        List<SourceSlice> all = facts().sources();
-        return planning().decide(budget, planner -> planner.isLong(all, time.window()));
+        return decide((planner, all) -> planner.isLong(all, time.window()));
     }
 
     /** Estimates how many traces are stored in a time range, ignoring its filter. */
     public double tracesIn(DiagnosisFilter time) throws InterruptedException {
-        List<SourceSlice> all = facts().sources();
-        return planning().decide(budget, planner -> planner.tracesIn(all, time.window()));
+        return decide((planner, all) -> planner.tracesIn(all, time.window()));
     }
 
     /**
@@ -292,7 +302,7 @@ public final class DiagnosisSession {
      * blocks.
      */
     SeriesList newSeriesList(int stepSeconds) {
-        long cells = queries.maxJoinBytes() / SERIES_BYTES_PER_CELL;
+        long cells = queries.maxJoinBytes() / ReadBudget.SERIES_BYTES_PER_CELL;
         return new SeriesList(
                 stepSeconds,
                 Math.clamp(cells, RouteSeries.MAX_CELLS / 10, 10 * RouteSeries.MAX_CELLS));

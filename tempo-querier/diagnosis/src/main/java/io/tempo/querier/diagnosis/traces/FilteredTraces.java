@@ -28,7 +28,6 @@ import io.tempo.querier.facts.join.FragmentJoin;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
-import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.plan.BlockSample;
 import io.tempo.querier.plan.Coverage;
 import io.tempo.querier.plan.FactPlan;
@@ -108,9 +107,9 @@ public final class FilteredTraces {
             long stepSeconds,
             Kind... kinds)
             throws InterruptedException {
-        List<SourceSlice> all = session.facts().sources();
+
         FactRequest request = selection.request(limit);
-        FactReader reader = session.read(planner -> planner.facts(all, request));
+        FactReader reader = session.read((planner, all) -> planner.facts(all, request));
         reader.plan().sample().ifPresent(sample -> session.keep(sample.memoryBytes()));
         return new FilteredTraces(
                 session, selection, reader, selection.plan(stepSeconds, kinds), null);
@@ -122,8 +121,8 @@ public final class FilteredTraces {
      */
     public static FilteredTraces sketchOf(DiagnosisSession session, DiagnosisFilter time)
             throws InterruptedException {
-        List<SourceSlice> all = session.facts().sources();
-        FactReader reader = session.read(planner -> planner.sketch(all, time.window()));
+
+        FactReader reader = session.read((planner, all) -> planner.sketch(all, time.window()));
         return new FilteredTraces(
                 session, time.everything(), reader, time.plan(time.seconds()), null);
     }
@@ -163,7 +162,7 @@ public final class FilteredTraces {
      */
     public static Optional<FilteredTraces> ofPage(DiagnosisSession session, DiagnosisFilter time)
             throws InterruptedException {
-        if (session.tracesIn(time) > session.budget().pageTraces()) {
+        if (!session.decide((planner, all) -> planner.joinsPageOnce(all, time.window()))) {
             return Optional.empty();
         }
         FilteredTraces page = of(session, time.everything(), time.seconds());
@@ -209,7 +208,7 @@ public final class FilteredTraces {
     }
 
     private FactReader readErrors() throws InterruptedException {
-        return session.read(planner -> planner.errors(readPlan()));
+        return session.read((planner, _) -> planner.errors(readPlan()));
     }
 
     /** Returns the session that runs this population's queries. */
@@ -322,7 +321,7 @@ public final class FilteredTraces {
 
     /** Returns whether all traces of the range were read, and the filter was tested on each. */
     public boolean isExact() throws InterruptedException {
-        return coverage() instanceof Coverage.Complete && choice().splitWeight() == 1;
+        return !readPlan().samplesBlocks() && readPlan().isExact(choice());
     }
 
     /** Returns the counts that pages show, each of which says whether it is an estimate. */
@@ -579,10 +578,7 @@ public final class FilteredTraces {
                         .toList();
     }
 
-    /**
-     * Returns whether the time range has at most 200,000 traces. An ordinary search is then cheap
-     * enough, even though it must put together each trace that is stored in several blocks.
-     */
+    /** Returns whether the range has so few traces that an ordinary search is cheap enough. */
     public boolean isSmall() {
         return readPlan().isSmall();
     }

@@ -25,6 +25,7 @@ import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.SelectedTraces;
 import io.tempo.querier.frontend.DiagnosisQueries.Located;
 import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -46,9 +47,6 @@ import java.util.stream.IntStream;
 final class JoinedSplitTraces implements Cacheable {
     private static final int ERROR_BYTES = 250;
     private static final int ERROR_TYPE_BYTES = 1500;
-
-    /** The judgements that are kept may take the memory for joins divided by this number. */
-    private static final int JUDGEMENTS_DIVISOR = 12;
 
     private final OrphanListing listing;
     private final FragmentJoin join;
@@ -81,7 +79,7 @@ final class JoinedSplitTraces implements Cacheable {
             throws InterruptedException {
         OrphanListing listing = reader.listing();
 
-        long maxBytes = session.queries().maxJoinBytes() / JUDGEMENTS_DIVISOR;
+        long maxBytes = session.queries().maxJoinBytes() / ReadBudget.JUDGEMENTS_DIVISOR;
         List<FragmentJoin.SourceRows> fragments = new ArrayList<>();
         if (reader.isJoinedInQueriers()) {
             SelectedTraces all = SelectedTraces.ofAll(listing.window(), KeyBloomFilter.NONE);

@@ -26,15 +26,6 @@ import java.util.function.Consumer;
  */
 final class OrphanListing implements Cacheable {
 
-    /** The memory for joining split traces, for each orphan. */
-    private static final long BYTES_PER_ORPHAN = 120;
-
-    /** What an orphan adds if its trace has errors, whose facts have messages and types. */
-    private static final long BYTES_PER_FAILING_ORPHAN = 360;
-
-    /** A request may join the current range, the baseline, and once more to count calls. */
-    private static final int JOINS_PER_REQUEST = 3;
-
     private final ReadWindow window;
     private final OrphanSpans orphans;
     private final List<OrphanSpans> byGroup;
@@ -56,7 +47,9 @@ final class OrphanListing implements Cacheable {
         long fitting =
                 Math.min(
                         ReadBudget.MAX_ORPHANS,
-                        session.queries().maxJoinBytes() / JOINS_PER_REQUEST / BYTES_PER_ORPHAN);
+                        session.queries().maxJoinBytes()
+                                / ReadBudget.JOINS_PER_REQUEST
+                                / ReadBudget.BYTES_PER_ORPHAN);
         ReadWindow window = plan.window();
         for (boolean withRoots = plan.isSmall() && !window.onlyErrors(); ; withRoots = false) {
             ListOrphans query = new ListOrphans(window, withRoots);
@@ -88,11 +81,13 @@ final class OrphanListing implements Cacheable {
                             session.holdJoin(bytes[0] += reducer.add(0, 0, result));
                         });
         FindSplitTraces.Result found = reducer.finish();
-        long needed = BYTES_PER_ORPHAN * found.rows() + BYTES_PER_FAILING_ORPHAN * failing[0];
+        long needed =
+                ReadBudget.BYTES_PER_ORPHAN * found.rows()
+                        + ReadBudget.BYTES_PER_FAILING_ORPHAN * failing[0];
         double excess =
                 Math.max(
                         (double) found.rows() / (double) fitting,
-                        (double) (JOINS_PER_REQUEST * needed)
+                        (double) (ReadBudget.JOINS_PER_REQUEST * needed)
                                 / (double) session.queries().maxJoinBytes());
         return new Attempt(
                 found.orphans()
@@ -111,7 +106,9 @@ final class OrphanListing implements Cacheable {
         // A job's message also has the keys of the traces that pass the filter.
         long perGroup = Math.min(fittingHere, ReadBudget.MAX_ORPHANS / 2);
         long inAll =
-                session.queries().maxJoinBytes() / JOINS_PER_REQUEST / FindSplitTraces.ROW_BYTES;
+                session.queries().maxJoinBytes()
+                        / ReadBudget.JOINS_PER_REQUEST
+                        / FindSplitTraces.ROW_BYTES;
         List<OrphanSpans> byGroup =
                 new ArrayList<>(Collections.nCopies(groups.size(), OrphanSpans.of(List.of())));
         LongSummaryStatistics rows = new LongSummaryStatistics();

@@ -8,6 +8,7 @@ import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.facts.CountTraces;
 import io.tempo.querier.facts.scan.SelectedTraces;
 import io.tempo.querier.frontend.DiagnosisQueries.Located;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +21,6 @@ import java.util.Set;
  * {@link DiagnosisSession#maxTested} of these are read and tested. Not thread-safe.
  */
 final class SplitTraceFilter {
-    private static final int MAX_FRAGMENT_FILTERS = 3;
 
     private final DiagnosisFilter filter;
     private final JoinedSplitTraces joined;
@@ -52,7 +52,9 @@ final class SplitTraceFilter {
         this.ids = new long[relatesSpans ? 2 * joined.size() : 0];
         tests.add(filter.query());
         if (relatesSpans) {
-            filter.ofFragments().stream().limit(MAX_FRAGMENT_FILTERS).forEach(tests::add);
+            filter.ofFragments().stream()
+                    .limit(ReadBudget.MAX_FRAGMENT_FILTERS)
+                    .forEach(tests::add);
         }
     }
 

@@ -8,6 +8,7 @@ import io.tempo.core.counts.CountTable;
 import io.tempo.core.index.facts.RouteSeries;
 import io.tempo.core.index.facts.SeriesList;
 import io.tempo.core.index.facts.SummedFacts;
+import io.tempo.core.index.file.Cacheable;
 import io.tempo.querier.facts.CountRoutes;
 import io.tempo.querier.facts.FactQuery;
 import io.tempo.querier.facts.FactResult;
@@ -18,6 +19,7 @@ import io.tempo.querier.facts.scan.SelectedTraces;
 import io.tempo.querier.frontend.FactJobs;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.job.SumsQuery;
+import io.tempo.querier.plan.FactPlan;
 
 import java.util.Collections;
 import java.util.List;
@@ -73,10 +75,10 @@ final class StoredSums {
         long to = Math.max(from, end / step * step);
         if (from < to) {
             List<SourceSlice> rest =
-                    jobs.readSums(
+                    readDayFiles(
                             new SumsQuery.Counts(stored, all.plan(), from, to),
-                            sourcesIn(ReadWindow.of(from, to - 1), true),
-                            (sum, _) -> {
+                            ReadWindow.of(from, to - 1),
+                            sum -> {
                                 all.add(sum.table());
                                 session.hold(all.memoryBytes());
                             });
@@ -103,7 +105,7 @@ final class StoredSums {
         SumStoredCounts query = new SumStoredCounts(spec);
         jobs.ask(
                 query,
-                sourcesIn(query.window(), false),
+                session.plan((planner, sources) -> planner.sums(sources, query.window())).sources(),
                 (_, answer) -> {
                     all.add(answer.countTable());
                     session.hold(all.memoryBytes());
@@ -121,8 +123,7 @@ final class StoredSums {
                     routes.add(series);
                     session.holdJoin(routes.memoryBytes());
                 };
-        List<SourceSlice> rest =
-                jobs.readSums(query, sourcesIn(time, true), (sum, _) -> add.accept(sum));
+        List<SourceSlice> rest = readDayFiles(query, time, add);
         ask(
                 rest,
                 new CountRoutes(SelectedTraces.ofAll(ALL_TIMES, KeyBloomFilter.NONE), stepSeconds),
@@ -132,12 +133,13 @@ final class StoredSums {
         return routes;
     }
 
-    private List<SourceSlice> sourcesIn(ReadWindow time, boolean fromDayFiles)
-            throws InterruptedException {
-        List<SourceSlice> all = jobs.sources();
-        return session.planning()
-                .plan(session.budget(), planner -> planner.sums(all, time, fromDayFiles))
-                .sources();
+    /** Passes on the sums that day files have of a time, and returns the sources that they lack. */
+    private <T extends Cacheable> List<SourceSlice> readDayFiles(
+            SumsQuery<T> query, ReadWindow time, Consumer<T> sums) throws InterruptedException {
+        FactPlan plan = session.decide((planner, all) -> planner.sums(all, time));
+        List<SourceSlice> rest = jobs.readSums(query, plan.sources(), (sum, _) -> sums.accept(sum));
+        session.planning().report(rest.size() < plan.sources().size() ? plan.fromDayFiles() : plan);
+        return rest;
     }
 
     /** Spans in memory are asked only for the wanted time, since they may have no facts yet. */

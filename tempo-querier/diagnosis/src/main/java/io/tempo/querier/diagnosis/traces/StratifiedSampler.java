@@ -23,6 +23,7 @@ import io.tempo.querier.facts.scan.CountedTrace;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.SelectedTraces;
 import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -40,45 +41,14 @@ import java.util.Set;
  */
 public final class StratifiedSampler {
     /**
-     * The number of traces to sample uniformly from all traces, before rare errors and rare root
-     * operations get extra ones.
-     */
-    private static final int TRACES = 1000;
-
-    /**
-     * The number of traces to sample for each distinct error, which is enough to test whether the
-     * error has become more frequent. The next constant is the number for each root operation.
-     */
-    private static final int TRACES_PER_ERROR = 30;
-
-    private static final int TRACES_PER_ROOT = 12;
-
-    /**
-     * The most traces that are sampled for all errors together, beyond the uniform sample. The same
-     * limit applies separately to all root operations.
-     */
-    private static final int FURTHER_TRACES = 1200;
-
-    /**
-     * If there are many different errors or root operations, the most frequent still get this many
-     * traces each, and the rest are sampled only at the uniform rate.
-     */
-    private static final int LEAST_TRACES = 4;
-
-    /**
      * The fewest draws to expect from a group of traces for their weight to be computed from the
      * actual draws: if 30 of 600 traces were drawn, each stands for 20. With fewer, the number
      * drawn varies too much by chance, and each trace gets the weight 1 / sampling rate instead.
      */
     private static final int RELIABLE_TRACES = 8;
 
-    /** Limits the spans in a sample. Fewer traces are drawn if traces are large. */
-    private static final int MAX_SPANS = 300_000;
-
     /** The memory for a span of the sample: its row, and its call in a tree. */
     private static final int SPAN_BYTES = 300;
-
-    private static final int MIN_TRACES = 50;
 
     private final FilteredTraces population;
     private final SelectedTraces choice;
@@ -95,7 +65,7 @@ public final class StratifiedSampler {
      * Computes the sampling rates for a population.
      *
      * @param favoured the {@linkplain StratumSizes#stratumOf ids} of errors that get {@link
-     *     #TRACES_PER_ERROR} traces, however many other errors there are
+     *     ReadBudget#TRACES_PER_ERROR} traces, however many other errors there are
      */
     public StratifiedSampler(FilteredTraces population, Set<Long> favoured)
             throws InterruptedException {
@@ -113,12 +83,24 @@ public final class StratifiedSampler {
 
     private SamplingRates ratesFor(StratumSizes all, Set<Long> favoured) {
         double traces = Math.max(1, all.traces());
-        long spans = Math.min(MAX_SPANS, population.session().sampleBudget() / SPAN_BYTES);
-        double fitting = Math.max(MIN_TRACES, (double) spans * traces / Math.max(1, all.spans()));
+        long spans =
+                Math.min(
+                        ReadBudget.MAX_SAMPLED_SPANS,
+                        population.session().sampleBudget() / SPAN_BYTES);
+        double fitting =
+                Math.max(
+                        ReadBudget.MIN_SAMPLED_TRACES,
+                        (double) spans * traces / Math.max(1, all.spans()));
         double scale =
-                Math.min(1, fitting / Math.min(traces, TRACES + 2 * FURTHER_TRACES))
+                Math.min(
+                                1,
+                                fitting
+                                        / Math.min(
+                                                traces,
+                                                ReadBudget.UNIFORM_TRACES
+                                                        + 2 * ReadBudget.FURTHER_TRACES))
                         / choice.window().share();
-        double base = Math.min(TRACES, traces) * scale / traces;
+        double base = Math.min(ReadBudget.UNIFORM_TRACES, traces) * scale / traces;
         Map<Long, Double> byStratum =
                 new HashMap<>(
                         Map.of(SamplingRates.OTHER_ROOTS, base, SamplingRates.OTHER_ERRORS, base));
@@ -132,13 +114,17 @@ public final class StratifiedSampler {
                             .toList();
             // Among thousands of errors, a few more traces for some would confirm nothing.
             // Those whose counts have changed are favoured below.
-            if (withErrors && strata.size() > FURTHER_TRACES) {
+            if (withErrors && strata.size() > ReadBudget.FURTHER_TRACES) {
                 continue;
             }
-            int most = withErrors ? TRACES_PER_ERROR : TRACES_PER_ROOT;
-            int each = Math.clamp(FURTHER_TRACES / Math.max(1, strata.size()), LEAST_TRACES, most);
+            int most = withErrors ? ReadBudget.TRACES_PER_ERROR : ReadBudget.TRACES_PER_ROOT;
+            int each =
+                    Math.clamp(
+                            ReadBudget.FURTHER_TRACES / Math.max(1, strata.size()),
+                            ReadBudget.MIN_STRATUM_TRACES,
+                            most);
             strata.stream()
-                    .limit(FURTHER_TRACES / LEAST_TRACES)
+                    .limit(ReadBudget.FURTHER_TRACES / ReadBudget.MIN_STRATUM_TRACES)
                     .forEach(
                             one ->
                                     byStratum.put(
@@ -151,7 +137,10 @@ public final class StratifiedSampler {
                                 byStratum.put(
                                         one,
                                         Math.max(
-                                                base, TRACES_PER_ERROR * scale / counts.get(one))));
+                                                base,
+                                                ReadBudget.TRACES_PER_ERROR
+                                                        * scale
+                                                        / counts.get(one))));
         byStratum.replaceAll((_, rate) -> Math.min(1, rate));
         return new SamplingRates(byStratum);
     }

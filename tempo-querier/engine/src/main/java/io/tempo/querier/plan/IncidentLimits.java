@@ -1,0 +1,33 @@
+package io.tempo.querier.plan;
+
+/**
+ * How much one search reads to describe its incidents, the worst first. Immutable.
+ *
+ * @param isLong whether the range has more than six hours, and too many blocks for a job each
+ * @param isLarge whether the range and the day before it have too many blocks for that
+ */
+public record IncidentLimits(boolean isLong, boolean isLarge) {
+
+    /** Returns whether a further incident is described, after the earlier ones took these jobs. */
+    public boolean hasJobsLeft(int jobs) {
+        return jobs <= ReadBudget.INCIDENT_JOBS;
+    }
+
+    /**
+     * Returns the limit for the traces of an incident that lasted some seconds.
+     *
+     * @param incidents the number of all that are to be described
+     * @param jobs as for {@link #hasJobsLeft}
+     */
+    public SampleLimit sampleOf(long seconds, int incidents, int jobs) {
+        boolean isCostly =
+                jobs > ReadBudget.UNSAMPLED_INCIDENT_JOBS
+                        || seconds > ReadBudget.UNSAMPLED_INCIDENT_SECONDS;
+        if (!isLong && !(isLarge && isCostly)) {
+            return ReadBudget.COMPARED_SAMPLE;
+        }
+        return incidents <= ReadBudget.INCIDENTS_WITH_NEIGHBOURS
+                ? ReadBudget.SMALL_SAMPLE.withNeighbours()
+                : ReadBudget.SMALL_SAMPLE;
+    }
+}
