@@ -27,6 +27,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -439,6 +440,11 @@ public final class ErrorCounts {
                 Maps.filterKeys(totals, wanted::test).values().stream()
                         .reduce(Count.NONE, Count::plus);
         return totals.values().stream().anyMatch(Count::isEstimate) ? sum.marked() : sum;
+    }
+
+    /** Returns whether all errors lie in a range of time steps. */
+    public boolean areInSteps(IntPredicate range) {
+        return tallies.values().stream().allMatch(tally -> tally.isInSteps(range));
     }
 
     /** Returns how many traces with errors were actually read, without scaling up for sampling. */

@@ -17,6 +17,7 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntPredicate;
 
 /**
  * Collects the statistics of one distinct error: the requests that have it, by outcome and by time
@@ -296,6 +297,10 @@ public final class ErrorTally {
         double[] counts = new double[count];
         steps.forEach((step, _, stored) -> counts[step] = stored);
         return counts;
+    }
+
+    boolean isInSteps(IntPredicate range) {
+        return steps.areEnds(range);
     }
 
     /**

@@ -31,6 +31,20 @@ public record FactResult(
     /** The memory budget for the errors that a job counts, and that for its calls. */
     static final long MAX_COUNT_BYTES = 16 << 20;
 
+    /** Returns the result of a {@link CountRoutes}. */
+    public static FactResult of(RouteSeries routes) {
+        FactResult none = new Builder().build();
+        return new FactResult(
+                none.countTable,
+                none.errors,
+                none.calls,
+                none.strata,
+                routes,
+                none.fragments,
+                none.spans,
+                none.list);
+    }
+
     /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
         return countTable.memoryBytes()

@@ -1,6 +1,7 @@
 package io.tempo.querier.facts;
 
 import java.util.Arrays;
+import java.util.function.IntPredicate;
 
 /**
  * Two sums for each time step that has any: the estimated number of real requests, which includes
@@ -59,6 +60,11 @@ final class StepSums {
         for (int at = 0; at < size; at++) {
             visitor.accept(steps[at], sums[2 * at], sums[2 * at + 1]);
         }
+    }
+
+    /** Returns whether the first and the last step pass a test. */
+    boolean areEnds(IntPredicate test) {
+        return size == 0 || (test.test(steps[0]) && test.test(steps[size - 1]));
     }
 
     long memoryBytes() {

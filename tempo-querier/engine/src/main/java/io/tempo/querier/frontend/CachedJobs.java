@@ -50,7 +50,9 @@ final class CachedJobs {
         CachedResult hit = hits.remove(job);
         if (hit == null) {
             // The floor only rises, so the job's own was no higher.
-            cache.put(job.job(), result, merger.floorNanos());
+            if (merger.cachesResults()) {
+                cache.put(job.job(), result, merger.floorNanos());
+            }
             return;
         }
         explanation.cached(job);

@@ -3,7 +3,9 @@ package io.tempo.querier.frontend;
 import com.google.common.collect.Sets;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.index.facts.RouteSeries;
 import io.tempo.core.index.file.Cacheable;
+import io.tempo.querier.facts.CountRoutes;
 import io.tempo.querier.facts.FactQuery;
 import io.tempo.querier.facts.FactResult;
 import io.tempo.querier.facts.JoinQuery;
@@ -77,15 +79,7 @@ public final class FactJobs {
             FactTask task =
                     tasks.computeIfAbsent(
                             queries.apply(one), query -> new FactTask(query, startNanos));
-            String name =
-                    switch (one.source()) {
-                        case Scope.Partitions some -> some.name();
-                        case Scope.Live live -> live.part().blockId().toString();
-                        case Scope.LocalBlock local -> local.part().blockId().toString();
-                        case Scope.StoredBlock stored -> stored.meta().blockId().toString();
-                    };
-            Job job = new Job.Facts(one.tenant(), task, one.source());
-            jobs.add(new PlannedJob(job, name, one.times().min(), one.times().max()));
+            jobs.add(jobOn(one, task));
         }
         Merger merger =
                 (done, result) -> {
@@ -94,6 +88,31 @@ public final class FactJobs {
                             done.slice(), ((Job.Facts) done.job()).task().answerOf(result).rows());
                 };
         session.run(jobs.getFirst().job().task(), jobs, merger, _ -> {});
+    }
+
+    static PlannedJob jobOn(SourceSlice one, FactTask task) {
+        String name =
+                switch (one.source()) {
+                    case Scope.Partitions some -> some.name();
+                    case Scope.Live live -> live.part().blockId().toString();
+                    case Scope.LocalBlock local -> local.part().blockId().toString();
+                    case Scope.StoredBlock stored -> stored.meta().blockId().toString();
+                };
+        Job job = new Job.Facts(one.tenant(), task, one.source());
+        return new PlannedJob(job, name, one.times().min(), one.times().max());
+    }
+
+    /**
+     * Passes on the route series of stored blocks, added up in {@linkplain RouteSums batches}.
+     *
+     * @param query for all traces of all times
+     * @param maxCells the size of a sum beyond which rare series are merged
+     */
+    public void sumRoutes(
+            CountRoutes query, List<SourceSlice> blocks, int maxCells, Consumer<RouteSeries> sums)
+            throws InterruptedException {
+        new RouteSums(session, new FactTask(query, startNanos), query.stepSeconds(), maxCells, sums)
+                .read(blocks);
     }
 
     /**

@@ -29,6 +29,11 @@ interface Merger {
         return true;
     }
 
+    /** Whether the result of each job goes into the {@link ResultCache}. */
+    default boolean cachesResults() {
+        return true;
+    }
+
     /** Whether a job can still change the answer. Asked when its turn comes. */
     default boolean needs(PlannedJob job) {
         return true;

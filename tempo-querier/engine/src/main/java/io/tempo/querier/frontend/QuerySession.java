@@ -180,6 +180,10 @@ final class QuerySession implements AutoCloseable {
         return services.queue.supports(feature);
     }
 
+    ResultCache cache() {
+        return services.cache;
+    }
+
     QueryFrontendConfig config() {
         return services.config;
     }

@@ -24,6 +24,7 @@ import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TaskKey;
 import io.tempo.querier.job.TraceSubset;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -160,8 +161,32 @@ public final class ResultCache {
             return;
         }
         Data data = Data.of(job.scope());
-        Key key = data.key(job);
-        CachedResult cached = new CachedResult(task, result, floorNanos);
+        put(data.key(job), data, new CachedResult(task, result, floorNanos));
+    }
+
+    /** The sum of the results of one task on several blocks. */
+    record Sum(List<BlockIdentity> blocks, CachedResult result) {}
+
+    /** A sum that has only blocks of a set, if one is known. */
+    Optional<Sum> sumAmong(TenantId tenant, TaskKey question, Set<BlockIdentity> wanted) {
+        Optional<Sum> found =
+                wanted.stream()
+                        .map(first -> entries.asMap().get(new Key(tenant, question, first, 0)))
+                        .filter(entry -> entry != null && wanted.containsAll(entry.data.blocks))
+                        .max(Comparator.comparingInt(entry -> entry.data.blocks.size()))
+                        .filter(_ -> blocks.isCurrent(tenant))
+                        .map(entry -> new Sum(entry.data.blocks, entry.result));
+        found.ifPresentOrElse(_ -> stats.recordHits(1), () -> stats.recordMisses(1));
+        return found;
+    }
+
+    /** Keeps a sum while all its blocks are live, in place of one with the same first block. */
+    void putSum(TenantId tenant, TaskKey question, List<BlockMeta> summed, CachedResult sum) {
+        Data data = new Data(identities(summed), 0, 0);
+        put(new Key(tenant, question, data.blocks.getFirst(), 0), data, sum);
+    }
+
+    private void put(Key key, Data data, CachedResult cached) {
         long bytes =
                 ENTRY_BYTES
                         + key.question.toString().length()
@@ -173,7 +198,7 @@ public final class ResultCache {
         Entry entry = new Entry(data, cached, (int) bytes);
         entries.put(key, entry);
         // Checked afterwards: a removal either finds the entry, or has changed the list by now.
-        if (!isLive(job.tenant(), entry)) {
+        if (!isLive(key.tenant, entry)) {
             entries.asMap().remove(key, entry);
         }
     }

@@ -13,6 +13,7 @@ import io.tempo.core.split.SourceId;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A source, and the split traces of which it has a fragment.
@@ -56,6 +57,13 @@ public record SourceSlice(TenantId tenant, Scope.Source source, Bounds times, Tr
     /** Whether it is a local or a stored block. */
     public boolean isBlock() {
         return source.block().isPresent();
+    }
+
+    /** Whether it is a block whose times lie in a range of Unix seconds, with both ends. */
+    public boolean isBlockWithin(long startSecond, long endSecond) {
+        return isBlock()
+                && TimeUnit.NANOSECONDS.toSeconds(times.min()) >= startSecond
+                && TimeUnit.NANOSECONDS.toSeconds(times.max()) <= endSecond;
     }
 
     /** The block, if it is in object storage. */

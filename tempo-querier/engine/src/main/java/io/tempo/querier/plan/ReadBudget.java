@@ -76,6 +76,9 @@ public record ReadBudget(
     /** The same for errors alone, which are cheaper to read. */
     static final int MAX_BLOCKS_OF_ERRORS = 80;
 
+    /** The errors of a longer block are not counted by second, which takes quadratic time. */
+    public static final long MAX_SECONDS_BY_SECOND = 2 * 3600;
+
     /** Enough to show who usually calls whom. */
     static final long SKETCH_TRACES = 100_000;
 
@@ -106,6 +109,17 @@ public record ReadBudget(
 
     /** Series times minutes; beyond about 200 series, the day before is read in longer steps. */
     public static final long MAX_HISTORY_POINTS = 300_000;
+
+    /** The route series of more blocks, at up to 2 MB each, would exceed the result cache. */
+    public static final int MAX_UNSUMMED_BLOCKS = 48;
+
+    /**
+     * Their cached sums then cover this time, or this many steps if that is longer. A longer sum
+     * would exceed the size of a cache entry, and be dropped with any of more blocks.
+     */
+    public static final long SUM_SECONDS = 900;
+
+    public static final long SUM_STEPS = 6;
 
     /** With more incidents, no jobs are left to complete the split traces of their samples. */
     static final int INCIDENTS_WITH_NEIGHBOURS = 6;

@@ -76,6 +76,8 @@ public final class IndexKit {
     public final class Server implements AutoCloseable {
         public final BucketReads reads = new BucketReads();
         public final QueryFrontend frontend;
+        private final BlockList list = new BlockList(Clock.systemUTC());
+        private final ResultCache results = ResultCache.of(list, resultCacheBytes);
         final Querier querier;
 
         final JobQueue queue;
@@ -88,15 +90,14 @@ public final class IndexKit {
         public Server(QueryMemory memory, ScanScheduler scans) {
             BlockStore own =
                     new BlockStore(reads.over(objects), 1 << 26, 1 << 24, new ColumnCache(1 << 26));
-            BlockList list = new BlockList(Clock.systemUTC());
-            list.update(TENANT, live, Set.of(), List.of(), Set.of());
+            poll();
             FrontendMetrics metrics = new FrontendMetrics(new SimpleMeterRegistry());
             queue = new JobQueue(CONFIG.maxOutstandingPerTenant(), metrics);
             frontend =
                     new QueryFrontend(
                             new QueryFrontend.Stores(
                                     recent, list, new IndexStore(own, 32 << 20), Duration.ZERO),
-                            ResultCache.of(list, resultCacheBytes),
+                            results,
                             queue,
                             CONFIG,
                             memory,
@@ -104,6 +105,21 @@ public final class IndexKit {
                             Clock.systemUTC());
             querier = new Querier(own, liveStores, scans, new IndexStore(own, 32 << 20), false);
             workers = new LocalWorkers(queue, wire.apply(querier), 2, 2, 0, features);
+        }
+
+        /** Takes over the changes of {@link #live}. */
+        public void poll() {
+            List<UUID> removed =
+                    list.blocks(TENANT).live().stream()
+                            .filter(meta -> !live.contains(meta))
+                            .map(BlockMeta::blockId)
+                            .toList();
+            list.update(TENANT, live, removed, List.of(), Set.of());
+        }
+
+        /** The blocks of which the result cache has anything. */
+        public List<UUID> cachedBlocks() {
+            return results.blocks();
         }
 
         @Override

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Executes a {@link FactPlan}: it runs queries on the plan's row groups, and lists and joins their
@@ -70,19 +71,44 @@ public final class FactReader {
         ask(query, plan.rowGroups(query.window(), withNeighbours), results);
     }
 
-    /** Runs a query on some row groups. Each gets only the split traces of its group. */
+    /** Runs a query on some row groups. */
     void ask(
             FactQuery query,
             List<SourceSlice> rowGroups,
             BiConsumer<SourceSlice, FactResult> results)
             throws InterruptedException {
+        session.facts().ask(bySource(query), rowGroups, results);
+    }
+
+    /**
+     * Runs a query on all row groups in its time range, but another on some of them.
+     *
+     * @param isInner tells the row groups that get {@code ofInner}
+     */
+    void ask(
+            FactQuery query,
+            Predicate<SourceSlice> isInner,
+            FactQuery ofInner,
+            boolean withNeighbours,
+            BiConsumer<SourceSlice, FactResult> results)
+            throws InterruptedException {
+        Function<SourceSlice, FactQuery> inner = bySource(ofInner);
+        Function<SourceSlice, FactQuery> outer = bySource(query);
+        session.facts()
+                .ask(
+                        source -> (isInner.test(source) ? inner : outer).apply(source),
+                        plan.rowGroups(query.window(), withNeighbours),
+                        results);
+    }
+
+    /** Each source gets only the split traces of its group. */
+    private Function<SourceSlice, FactQuery> bySource(FactQuery query) {
         if (listing != null && plan.join() instanceof JoinGroups groups) {
             List<FactQuery> byGroup =
                     listing.byGroup().stream().map(group -> group.narrow(query)).toList();
-            session.facts().ask(source -> byGroup.get(groups.groupOf(source)), rowGroups, results);
-        } else {
-            session.facts().ask(query, rowGroups, results);
+            return source -> byGroup.get(groups.groupOf(source));
         }
+        return _ -> query;
     }
 
     /** Returns whether queriers join the split traces, so that {@link #joined} has only a few. */

@@ -19,6 +19,7 @@ import io.tempo.querier.facts.CountRoutes;
 import io.tempo.querier.facts.CountSpans;
 import io.tempo.querier.facts.CountTraces;
 import io.tempo.querier.facts.ErrorCounts;
+import io.tempo.querier.facts.FactResult;
 import io.tempo.querier.facts.ListMatchingTraces;
 import io.tempo.querier.facts.ReportNumbers;
 import io.tempo.querier.facts.StratumSizes;
@@ -28,6 +29,7 @@ import io.tempo.querier.facts.join.FragmentJoin;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
+import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.plan.BlockSample;
 import io.tempo.querier.plan.Coverage;
 import io.tempo.querier.plan.FactPlan;
@@ -41,6 +43,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
@@ -260,22 +263,11 @@ public final class FilteredTraces {
                 choice == null && !selection.isEverything()
                         ? new SplitTraceFilter(selection, joined)
                         : null;
-        reader.ask(
+        CountTraces query =
                 filter == null
                         ? new CountTraces(whole, spec, List.of(), false, withErrorDetails)
-                        : filter.countQuery(whole, spec, withErrorDetails),
-                filter != null,
-                (source, answer) -> {
-                    if (!readPlan().samplesBlocks()) {
-                        all.add(answer);
-                    } else if (readPlan().weightOf(source.id()) > 0) {
-                        all.add(answer, readPlan().expansionOf(source.id(), spec));
-                    }
-                    if (filter != null) {
-                        filter.add(answer.list());
-                    }
-                    session.hold(all.memoryBytes());
-                });
+                        : filter.countQuery(whole, spec, withErrorDetails);
+        countWhole(query, filter, all);
         choice = filter == null ? choice() : filter.decide(whole, session);
         if (!spec.kinds().isEmpty()) {
             addSplit(joined, all);
@@ -284,6 +276,50 @@ public final class FilteredTraces {
         session.keep(all.memoryBytes());
         counts = all;
         return all;
+    }
+
+    /** Adds the traces that lie in one source; {@code filter} is null unless it is to be tested. */
+    private void countWhole(CountTraces query, SplitTraceFilter filter, TraceCounts all)
+            throws InterruptedException {
+        BiConsumer<SourceSlice, FactResult> noted =
+                (_, answer) -> {
+                    if (filter != null) {
+                        filter.add(answer.list());
+                    }
+                    session.hold(all.memoryBytes());
+                };
+        BiConsumer<SourceSlice, FactResult> exact =
+                (source, answer) -> {
+                    if (!readPlan().samplesBlocks()) {
+                        all.add(answer);
+                    } else if (readPlan().weightOf(source.id()) > 0) {
+                        all.add(answer, readPlan().expansionOf(source.id(), spec));
+                    }
+                    noted.accept(source, answer);
+                };
+        // The counts of sampled blocks are spread over other steps.
+        InnerBlocks inner = readPlan().samplesBlocks() ? null : InnerBlocks.of(query).orElse(null);
+        if (inner == null) {
+            reader.ask(query, filter != null, exact);
+            return;
+        }
+        List<SourceSlice> again = new ArrayList<>();
+        reader.ask(
+                query,
+                inner::has,
+                inner.query(),
+                filter != null,
+                (source, answer) -> {
+                    if (!inner.has(source)) {
+                        exact.accept(source, answer);
+                    } else if (inner.isInRange(answer)) {
+                        all.add(answer, inner.toSteps());
+                        noted.accept(source, answer);
+                    } else {
+                        again.add(source);
+                    }
+                });
+        reader.ask(query, again, exact);
     }
 
     private void addSplit(JoinedSplitTraces joined, TraceCounts all) {

@@ -22,6 +22,7 @@ import io.tempo.querier.facts.join.FragmentJoin;
 import io.tempo.querier.facts.join.JoinedTrace;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
+import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
 import io.tempo.querier.frontend.DiagnosisQueries.Located;
 import io.tempo.querier.job.SourceSlice;
@@ -91,8 +92,11 @@ final class JoinedSplitTraces implements Cacheable {
             }
         } else if (!listing.orphans().traces().isEmpty()) {
             long[] bytes = {0};
+            ReadWindow window = listing.window();
             reader.ask(
-                    listing.orphans().fragmentsIn(listing.window()),
+                    listing.orphans().fragmentsIn(window),
+                    source -> source.isBlockWithin(window.startSecond(), window.endSecond()),
+                    listing.orphans().fragmentsIn(window.ofAllTimes()),
                     true,
                     (source, answer) -> {
                         fragments.add(sourceOf(source, answer.fragments()));

@@ -72,9 +72,14 @@ final class OrphanListing implements Cacheable {
                 new FindSplitTraces(query, fitting).begin();
         long[] bytes = {0};
         long[] failing = {0};
+        ReadWindow window = query.window();
+        ListOrphans ofInner = new ListOrphans(window.ofAllTimes(), query.withRoots());
         session.facts()
                 .ask(
-                        query,
+                        source ->
+                                source.isBlockWithin(window.startSecond(), window.endSecond())
+                                        ? ofInner
+                                        : query,
                         rowGroups,
                         (_, result) -> {
                             failing[0] += ListOrphans.countFailing(result.list());

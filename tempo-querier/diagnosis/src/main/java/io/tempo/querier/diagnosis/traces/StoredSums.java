@@ -20,6 +20,7 @@ import io.tempo.querier.frontend.FactJobs;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.job.SumsQuery;
 import io.tempo.querier.plan.FactPlan;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.Collections;
 import java.util.List;
@@ -124,9 +125,16 @@ final class StoredSums {
                     session.holdJoin(routes.memoryBytes());
                 };
         List<SourceSlice> rest = readDayFiles(query, time, add);
+        CountRoutes ofBlocks =
+                new CountRoutes(SelectedTraces.ofAll(ALL_TIMES, KeyBloomFilter.NONE), stepSeconds);
+        List<SourceSlice> stored = rest.stream().filter(one -> one.stored().isPresent()).toList();
+        if (stored.size() > ReadBudget.MAX_UNSUMMED_BLOCKS) {
+            jobs.sumRoutes(ofBlocks, stored, routes.maxCells(), sum -> add.accept(query.cut(sum)));
+            rest = rest.stream().filter(one -> one.stored().isEmpty()).toList();
+        }
         ask(
                 rest,
-                new CountRoutes(SelectedTraces.ofAll(ALL_TIMES, KeyBloomFilter.NONE), stepSeconds),
+                ofBlocks,
                 new CountRoutes(SelectedTraces.ofAll(time, KeyBloomFilter.NONE), stepSeconds),
                 (_, answer) -> add.accept(query.cut(answer.routes())));
         session.keepJoin(routes.memoryBytes());

@@ -1,5 +1,6 @@
 package io.tempo.querier.facts.scan;
 
+import io.tempo.core.counts.CountSpec;
 import io.tempo.core.index.facts.TraceFacts;
 
 import java.io.IOException;
@@ -23,6 +24,11 @@ public record ReadWindow(
     /** Returns a copy for a shorter time range, which must lie within this one. */
     public ReadWindow during(long start, long end) {
         return new ReadWindow(start, end, marginSeconds, share, onlyErrors);
+    }
+
+    /** Returns a copy without a time range, so that cached results serve every range. */
+    public ReadWindow ofAllTimes() {
+        return new ReadWindow(0, CountSpec.MAX_SECOND, 0, share, onlyErrors);
     }
 
     /** Returns a copy that looks at most this many seconds beyond its time range. */
