@@ -258,6 +258,7 @@ public final class JobQueue implements AutoCloseable {
     /** A query that was let in. */
     public final class Admission implements AutoCloseable {
         private final String tenant;
+        private final QueryTurns.Usage usage = new QueryTurns.Usage();
 
         private Admission(String tenant) {
             this.tenant = tenant;
@@ -266,7 +267,7 @@ public final class JobQueue implements AutoCloseable {
         /** Offers jobs. */
         public void add(Source source) {
             synchronized (JobQueue.this) {
-                turns.add(tenant, source);
+                turns.add(tenant, source, usage);
             }
             wakeUp();
         }

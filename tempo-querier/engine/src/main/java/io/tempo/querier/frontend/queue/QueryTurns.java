@@ -38,15 +38,21 @@ final class QueryTurns {
         }
     }
 
-    /** A query that may have a job, and the time that its jobs have taken. */
+    /** The time that the jobs of one query have taken, in all its rounds. */
+    static final class Usage {
+        private long nanos;
+    }
+
+    /** A round of a query that may have a job. */
     static final class Turn {
         private final String tenant;
         private final JobQueue.Source source;
-        private long nanos;
+        private final Usage usage;
         private int lastTurn;
 
-        private Turn(String tenant, JobQueue.Source source, int turn) {
+        private Turn(String tenant, JobQueue.Source source, Usage usage, int turn) {
             this.tenant = tenant;
+            this.usage = usage;
             this.source = source;
             this.lastTurn = turn;
         }
@@ -57,14 +63,14 @@ final class QueryTurns {
 
         /** 0 up to half a second, 1 up to half a minute, and so on. */
         private int length() {
-            int bits = Long.SIZE - Long.numberOfLeadingZeros(nanos >> 29);
+            int bits = Long.SIZE - Long.numberOfLeadingZeros(usage.nanos >> 29);
             return (bits + 5) / 6;
         }
     }
 
-    void add(String tenant, JobQueue.Source source) {
+    void add(String tenant, JobQueue.Source source, Usage usage) {
         Queries queries = tenants.computeIfAbsent(tenant, name -> new Queries());
-        queries.all.add(new Turn(tenant, source, queries.turns));
+        queries.all.add(new Turn(tenant, source, usage, queries.turns));
     }
 
     void remove(String tenant, JobQueue.Source source) {
@@ -95,7 +101,7 @@ final class QueryTurns {
 
     /** Accounts for a job that has finished or failed. */
     void ended(Turn turn, long nanos) {
-        turn.nanos += nanos;
+        turn.usage.nanos += nanos;
     }
 
     boolean isEmpty() {

@@ -29,8 +29,12 @@ class QueryTurnsTest {
     }
 
     private Query add(String tenant, int jobs) {
+        return add(tenant, jobs, new QueryTurns.Usage());
+    }
+
+    private Query add(String tenant, int jobs, QueryTurns.Usage usage) {
         Query query = new Query(tenant, jobs);
-        turns.add(tenant, query);
+        turns.add(tenant, query, usage);
         return query;
     }
 
@@ -74,6 +78,19 @@ class QueryTurnsTest {
             take();
         }
         assertThat(ended).containsExactly(brief);
+    }
+
+    @Test
+    void furtherRoundOfLongQueryWaitsForShortQuery() {
+        QueryTurns.Usage usage = new QueryTurns.Usage();
+        add("a", 16, usage);
+        while (!turns.isEmpty()) {
+            take();
+        }
+        add("a", 16, usage);
+        Query brief = add("a", 1);
+
+        assertThat(take()).isSameAs(brief);
     }
 
     @Test
