@@ -103,7 +103,8 @@ final class MovedRangeTest {
     @Test
     void errorsOfMovedRangeAreCountedOnlyAtItsEdges() throws Exception {
         BusyHoursKit kit = new BusyHoursKit(5, 32 << 20);
-        for (int block = 0; block < 5; block++) {
+        // The last block is in the margin.
+        for (int block = 0; block < 6; block++) {
             kit.write(block * 600L, 600, 100);
         }
         try (IndexKit.Server server = kit.index.server()) {
@@ -112,25 +113,10 @@ final class MovedRangeTest {
             ErrorReport moved = kit.ask(server, errors(112, 2_912));
 
             assertThat(blocksOfJobs(kit))
-                    .containsExactlyInAnyOrder(kit.index.live.getFirst(), kit.index.live.getLast());
+                    .containsExactlyInAnyOrder(kit.index.live.getFirst(), kit.index.live.get(4));
             kit.index.merge(List.copyOf(kit.index.live), null);
             assertThat(moved).isEqualTo(kit.askCold(errors(112, 2_912)));
             assertThat(moved.groups()).hasSize(5);
-        }
-    }
-
-    @Test
-    void countsOfThousandsOfErrorsFitInTheCache() throws Exception {
-        BusyHoursKit kit = new BusyHoursKit(8_000, 8 << 20);
-        kit.write(600, 600, 2_500);
-        try (IndexKit.Server server = kit.index.server()) {
-            kit.ask(server, errors(100, 2_900));
-
-            ErrorReport moved = kit.ask(server, errors(112, 2_912));
-
-            assertThat(blocksOfJobs(kit)).isEmpty();
-            assertThat(moved.omittedGroups()).isGreaterThan(1_000);
-            assertThat(moved).isEqualTo(kit.askCold(errors(112, 2_912)));
         }
     }
 

@@ -1,23 +1,14 @@
 package io.tempo.querier.job;
 
 import io.tempo.core.columns.Bounds;
-import io.tempo.core.index.file.StoredPage;
-import io.tempo.core.jobs.RowsMessages;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.core.traceql.metrics.TimeAxis;
-import io.tempo.querier.facts.FactResult;
-import io.tempo.querier.facts.FactResultCodec;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
 
 /** The result of a job, and for which tasks with the same key it holds. Immutable. */
 public final class CachedResult {
-
-    /** Smaller counts of errors are not worth the time to encode them. */
-    private static final long MAX_PLAIN_ERROR_BYTES = 2 << 20;
 
     private final long startNanos;
     private final long endNanos;
@@ -38,9 +29,6 @@ public final class CachedResult {
     @SuppressWarnings("ArrayRecordComponent")
     private record EncodedSeries(byte[] bytes, TimeAxis axis) implements Content {}
 
-    /** Thousands of errors take twenty times the memory as objects. */
-    private record EncodedFacts(StoredPage page) implements Content {}
-
     /**
      * Keeps a result that has not been merged yet.
      *
@@ -53,30 +41,12 @@ public final class CachedResult {
         this.floorNanos = floorNanos;
         JobWork done = result.work();
         this.work = new JobWork(done.traces(), done.spans(), 0, done.rowGroups(), 0, List.of());
-        this.content = contentOf(task, result);
-    }
-
-    private static Content contentOf(Task<?> task, JobResult result) {
-        if (task instanceof SeriesTask series) {
-            return new EncodedSeries(
-                    series.answerOf(result).series().toBytes(), series.plan().request().axis());
-        }
-        if (task instanceof FactTask facts
-                && facts.answerOf(result).rows().errors().memoryBytes() > MAX_PLAIN_ERROR_BYTES) {
-            FactResult rows = facts.answerOf(result).rows();
-            return new EncodedFacts(
-                    StoredPage.of(FactResultCodec.encode(facts.question(), rows).toByteArray()));
-        }
-        return new Shared(result.answer());
-    }
-
-    private static Answer decode(EncodedFacts facts) {
-        try {
-            return new Answer.Rows(
-                    FactResultCodec.decode(RowsMessages.Result.parseFrom(facts.page.content())));
-        } catch (IOException e) {
-            throw new UncheckedIOException("a cached result cannot be decoded", e);
-        }
+        this.content =
+                task instanceof SeriesTask series
+                        ? new EncodedSeries(
+                                series.answerOf(result).series().toBytes(),
+                                series.plan().request().axis())
+                        : new Shared(result.answer());
     }
 
     /** Whether a task has no window or the same one, or both windows hold all of the job's data. */
@@ -105,7 +75,6 @@ public final class CachedResult {
         Answer answer =
                 switch (content) {
                     case Shared shared -> shared.answer;
-                    case EncodedFacts facts -> decode(facts);
                     case EncodedSeries series ->
                             new Answer.Series(
                                     PartialSeries.fromBytes(
@@ -118,7 +87,6 @@ public final class CachedResult {
     public long memoryBytes() {
         return switch (content) {
             case EncodedSeries series -> series.bytes.length;
-            case EncodedFacts facts -> facts.page.length();
             case Shared shared -> shared.answer.memoryBytes();
         };
     }

@@ -95,7 +95,10 @@ final class JoinedSplitTraces implements Cacheable {
             ReadWindow window = listing.window();
             reader.ask(
                     listing.orphans().fragmentsIn(window),
-                    source -> source.isBlockWithin(window.startSecond(), window.endSecond()),
+                    source ->
+                            source.isBlockWithin(
+                                    window.startSecond() - window.marginSeconds(),
+                                    window.endSecond() + window.marginSeconds()),
                     listing.orphans().fragmentsIn(window.ofAllTimes()),
                     true,
                     (source, answer) -> {

@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis.traces;
 
 import io.tempo.core.index.file.Cacheable;
+import io.tempo.querier.facts.FactQuery;
 import io.tempo.querier.facts.FindSplitTraces;
 import io.tempo.querier.facts.JoinQuery;
 import io.tempo.querier.facts.ListOrphans;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * The spans of a {@link FactPlan} whose parent is not in the same source. They mark the traces that
@@ -72,14 +74,9 @@ final class OrphanListing implements Cacheable {
                 new FindSplitTraces(query, fitting).begin();
         long[] bytes = {0};
         long[] failing = {0};
-        ReadWindow window = query.window();
-        ListOrphans ofInner = new ListOrphans(window.ofAllTimes(), query.withRoots());
         session.facts()
                 .ask(
-                        source ->
-                                source.isBlockWithin(window.startSecond(), window.endSecond())
-                                        ? ofInner
-                                        : query,
+                        bySource(query),
                         rowGroups,
                         (_, result) -> {
                             failing[0] += ListOrphans.countFailing(result.list());
@@ -99,6 +96,26 @@ final class OrphanListing implements Cacheable {
                         .filter(_ -> excess <= 1)
                         .map(all -> new OrphanListing(query.window(), all, List.of())),
                 excess);
+    }
+
+    /** A block that no edge of the range or its margin cuts gets a query that serves any range. */
+    private static Function<SourceSlice, FactQuery> bySource(ListOrphans query) {
+        long start = query.window().startSecond();
+        long end = query.window().endSecond();
+        long margin = query.window().marginSeconds();
+        ListOrphans inRange = new ListOrphans(query.window().ofAllTimes(), query.withRoots());
+        ListOrphans inMargin = new ListOrphans(inRange.window(), false);
+        return source -> {
+            if (source.isBlockWithin(start, end)) {
+                return inRange;
+            }
+            return source.isBlockWithin(start - margin, start - 1)
+                            || source.isBlockWithin(end + 1, end + margin)
+                            || (!query.withRoots()
+                                    && source.isBlockWithin(start - margin, end + margin))
+                    ? inMargin
+                    : query;
+        };
     }
 
     /** Only Bloom filters and keys stay in the frontend, so more orphans fit in all. */
