@@ -19,6 +19,7 @@ import io.tempo.querier.facts.CountRoutes;
 import io.tempo.querier.facts.CountSpans;
 import io.tempo.querier.facts.CountTraces;
 import io.tempo.querier.facts.ErrorCounts;
+import io.tempo.querier.facts.FactResult;
 import io.tempo.querier.facts.ListMatchingTraces;
 import io.tempo.querier.facts.ReportNumbers;
 import io.tempo.querier.facts.StratumSizes;
@@ -42,6 +43,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
@@ -108,9 +110,9 @@ public final class FilteredTraces {
             long stepSeconds,
             Kind... kinds)
             throws InterruptedException {
-        List<SourceSlice> all = session.facts().sources();
+
         FactRequest request = selection.request(limit);
-        FactReader reader = session.read(planner -> planner.facts(all, request));
+        FactReader reader = session.read((planner, all) -> planner.facts(all, request));
         reader.plan().sample().ifPresent(sample -> session.keep(sample.memoryBytes()));
         return new FilteredTraces(
                 session, selection, reader, selection.plan(stepSeconds, kinds), null);
@@ -122,8 +124,8 @@ public final class FilteredTraces {
      */
     public static FilteredTraces sketchOf(DiagnosisSession session, DiagnosisFilter time)
             throws InterruptedException {
-        List<SourceSlice> all = session.facts().sources();
-        FactReader reader = session.read(planner -> planner.sketch(all, time.window()));
+
+        FactReader reader = session.read((planner, all) -> planner.sketch(all, time.window()));
         return new FilteredTraces(
                 session, time.everything(), reader, time.plan(time.seconds()), null);
     }
@@ -163,7 +165,7 @@ public final class FilteredTraces {
      */
     public static Optional<FilteredTraces> ofPage(DiagnosisSession session, DiagnosisFilter time)
             throws InterruptedException {
-        if (session.tracesIn(time) > session.budget().pageTraces()) {
+        if (!session.decide((planner, all) -> planner.joinsPageOnce(all, time.window()))) {
             return Optional.empty();
         }
         FilteredTraces page = of(session, time.everything(), time.seconds());
@@ -209,7 +211,7 @@ public final class FilteredTraces {
     }
 
     private FactReader readErrors() throws InterruptedException {
-        return session.read(planner -> planner.errors(readPlan()));
+        return session.read((planner, _) -> planner.errors(readPlan()));
     }
 
     /** Returns the session that runs this population's queries. */
@@ -261,22 +263,11 @@ public final class FilteredTraces {
                 choice == null && !selection.isEverything()
                         ? new SplitTraceFilter(selection, joined)
                         : null;
-        reader.ask(
+        CountTraces query =
                 filter == null
                         ? new CountTraces(whole, spec, List.of(), false, withErrorDetails)
-                        : filter.countQuery(whole, spec, withErrorDetails),
-                filter != null,
-                (source, answer) -> {
-                    if (!readPlan().samplesBlocks()) {
-                        all.add(answer);
-                    } else if (readPlan().weightOf(source.id()) > 0) {
-                        all.add(answer, readPlan().expansionOf(source.id(), spec));
-                    }
-                    if (filter != null) {
-                        filter.add(answer.list());
-                    }
-                    session.hold(all.memoryBytes());
-                });
+                        : filter.countQuery(whole, spec, withErrorDetails);
+        countWhole(query, filter, all);
         choice = filter == null ? choice() : filter.decide(whole, session);
         if (!spec.kinds().isEmpty()) {
             addSplit(joined, all);
@@ -285,6 +276,50 @@ public final class FilteredTraces {
         session.keep(all.memoryBytes());
         counts = all;
         return all;
+    }
+
+    /** Adds the traces that lie in one source; {@code filter} is null unless it is to be tested. */
+    private void countWhole(CountTraces query, SplitTraceFilter filter, TraceCounts all)
+            throws InterruptedException {
+        BiConsumer<SourceSlice, FactResult> noted =
+                (_, answer) -> {
+                    if (filter != null) {
+                        filter.add(answer.list());
+                    }
+                    session.hold(all.memoryBytes());
+                };
+        BiConsumer<SourceSlice, FactResult> exact =
+                (source, answer) -> {
+                    if (!readPlan().samplesBlocks()) {
+                        all.add(answer);
+                    } else if (readPlan().weightOf(source.id()) > 0) {
+                        all.add(answer, readPlan().expansionOf(source.id(), spec));
+                    }
+                    noted.accept(source, answer);
+                };
+        // The counts of sampled blocks are spread over other steps.
+        InnerBlocks inner = readPlan().samplesBlocks() ? null : InnerBlocks.of(query).orElse(null);
+        if (inner == null) {
+            reader.ask(query, filter != null, exact);
+            return;
+        }
+        List<SourceSlice> again = new ArrayList<>();
+        reader.ask(
+                query,
+                inner::has,
+                inner.query(),
+                filter != null,
+                (source, answer) -> {
+                    if (!inner.has(source)) {
+                        exact.accept(source, answer);
+                    } else if (inner.isInRange(answer)) {
+                        all.add(answer, inner.toSteps());
+                        noted.accept(source, answer);
+                    } else {
+                        again.add(source);
+                    }
+                });
+        reader.ask(query, again, exact);
     }
 
     private void addSplit(JoinedSplitTraces joined, TraceCounts all) {
@@ -322,7 +357,7 @@ public final class FilteredTraces {
 
     /** Returns whether all traces of the range were read, and the filter was tested on each. */
     public boolean isExact() throws InterruptedException {
-        return coverage() instanceof Coverage.Complete && choice().splitWeight() == 1;
+        return !readPlan().samplesBlocks() && readPlan().isExact(choice());
     }
 
     /** Returns the counts that pages show, each of which says whether it is an estimate. */
@@ -579,10 +614,7 @@ public final class FilteredTraces {
                         .toList();
     }
 
-    /**
-     * Returns whether the time range has at most 200,000 traces. An ordinary search is then cheap
-     * enough, even though it must put together each trace that is stored in several blocks.
-     */
+    /** Returns whether the range has so few traces that an ordinary search is cheap enough. */
     public boolean isSmall() {
         return readPlan().isSmall();
     }

@@ -22,9 +22,11 @@ import io.tempo.querier.facts.join.FragmentJoin;
 import io.tempo.querier.facts.join.JoinedTrace;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
+import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
 import io.tempo.querier.frontend.DiagnosisQueries.Located;
 import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -46,9 +48,6 @@ import java.util.stream.IntStream;
 final class JoinedSplitTraces implements Cacheable {
     private static final int ERROR_BYTES = 250;
     private static final int ERROR_TYPE_BYTES = 1500;
-
-    /** The judgements that are kept may take the memory for joins divided by this number. */
-    private static final int JUDGEMENTS_DIVISOR = 12;
 
     private final OrphanListing listing;
     private final FragmentJoin join;
@@ -81,7 +80,7 @@ final class JoinedSplitTraces implements Cacheable {
             throws InterruptedException {
         OrphanListing listing = reader.listing();
 
-        long maxBytes = session.queries().maxJoinBytes() / JUDGEMENTS_DIVISOR;
+        long maxBytes = session.queries().maxJoinBytes() / ReadBudget.JUDGEMENTS_DIVISOR;
         List<FragmentJoin.SourceRows> fragments = new ArrayList<>();
         if (reader.isJoinedInQueriers()) {
             SelectedTraces all = SelectedTraces.ofAll(listing.window(), KeyBloomFilter.NONE);
@@ -93,8 +92,14 @@ final class JoinedSplitTraces implements Cacheable {
             }
         } else if (!listing.orphans().traces().isEmpty()) {
             long[] bytes = {0};
+            ReadWindow window = listing.window();
             reader.ask(
-                    listing.orphans().fragmentsIn(listing.window()),
+                    listing.orphans().fragmentsIn(window),
+                    source ->
+                            source.isBlockWithin(
+                                    window.startSecond() - window.marginSeconds(),
+                                    window.endSecond() + window.marginSeconds()),
+                    listing.orphans().fragmentsIn(window.ofAllTimes()),
                     true,
                     (source, answer) -> {
                         fragments.add(sourceOf(source, answer.fragments()));

@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis.traces;
 
 import io.tempo.core.index.file.Cacheable;
+import io.tempo.querier.facts.FactQuery;
 import io.tempo.querier.facts.FindSplitTraces;
 import io.tempo.querier.facts.JoinQuery;
 import io.tempo.querier.facts.ListOrphans;
@@ -19,21 +20,13 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * The spans of a {@link FactPlan} whose parent is not in the same source. They mark the traces that
  * may be split. Immutable, and equal only to itself.
  */
 final class OrphanListing implements Cacheable {
-
-    /** The memory for joining split traces, for each orphan. */
-    private static final long BYTES_PER_ORPHAN = 120;
-
-    /** What an orphan adds if its trace has errors, whose facts have messages and types. */
-    private static final long BYTES_PER_FAILING_ORPHAN = 360;
-
-    /** A request may join the current range, the baseline, and once more to count calls. */
-    private static final int JOINS_PER_REQUEST = 3;
 
     private final ReadWindow window;
     private final OrphanSpans orphans;
@@ -56,7 +49,9 @@ final class OrphanListing implements Cacheable {
         long fitting =
                 Math.min(
                         ReadBudget.MAX_ORPHANS,
-                        session.queries().maxJoinBytes() / JOINS_PER_REQUEST / BYTES_PER_ORPHAN);
+                        session.queries().maxJoinBytes()
+                                / ReadBudget.JOINS_PER_REQUEST
+                                / ReadBudget.BYTES_PER_ORPHAN);
         ReadWindow window = plan.window();
         for (boolean withRoots = plan.isSmall() && !window.onlyErrors(); ; withRoots = false) {
             ListOrphans query = new ListOrphans(window, withRoots);
@@ -81,24 +76,46 @@ final class OrphanListing implements Cacheable {
         long[] failing = {0};
         session.facts()
                 .ask(
-                        query,
+                        bySource(query),
                         rowGroups,
                         (_, result) -> {
                             failing[0] += ListOrphans.countFailing(result.list());
                             session.holdJoin(bytes[0] += reducer.add(0, 0, result));
                         });
         FindSplitTraces.Result found = reducer.finish();
-        long needed = BYTES_PER_ORPHAN * found.rows() + BYTES_PER_FAILING_ORPHAN * failing[0];
+        long needed =
+                ReadBudget.BYTES_PER_ORPHAN * found.rows()
+                        + ReadBudget.BYTES_PER_FAILING_ORPHAN * failing[0];
         double excess =
                 Math.max(
                         (double) found.rows() / (double) fitting,
-                        (double) (JOINS_PER_REQUEST * needed)
+                        (double) (ReadBudget.JOINS_PER_REQUEST * needed)
                                 / (double) session.queries().maxJoinBytes());
         return new Attempt(
                 found.orphans()
                         .filter(_ -> excess <= 1)
                         .map(all -> new OrphanListing(query.window(), all, List.of())),
                 excess);
+    }
+
+    /** A block that no edge of the range or its margin cuts gets a query that serves any range. */
+    private static Function<SourceSlice, FactQuery> bySource(ListOrphans query) {
+        long start = query.window().startSecond();
+        long end = query.window().endSecond();
+        long margin = query.window().marginSeconds();
+        ListOrphans inRange = new ListOrphans(query.window().ofAllTimes(), query.withRoots());
+        ListOrphans inMargin = new ListOrphans(inRange.window(), false);
+        return source -> {
+            if (source.isBlockWithin(start, end)) {
+                return inRange;
+            }
+            return source.isBlockWithin(start - margin, start - 1)
+                            || source.isBlockWithin(end + 1, end + margin)
+                            || (!query.withRoots()
+                                    && source.isBlockWithin(start - margin, end + margin))
+                    ? inMargin
+                    : query;
+        };
     }
 
     /** Only Bloom filters and keys stay in the frontend, so more orphans fit in all. */
@@ -111,7 +128,9 @@ final class OrphanListing implements Cacheable {
         // A job's message also has the keys of the traces that pass the filter.
         long perGroup = Math.min(fittingHere, ReadBudget.MAX_ORPHANS / 2);
         long inAll =
-                session.queries().maxJoinBytes() / JOINS_PER_REQUEST / FindSplitTraces.ROW_BYTES;
+                session.queries().maxJoinBytes()
+                        / ReadBudget.JOINS_PER_REQUEST
+                        / FindSplitTraces.ROW_BYTES;
         List<OrphanSpans> byGroup =
                 new ArrayList<>(Collections.nCopies(groups.size(), OrphanSpans.of(List.of())));
         LongSummaryStatistics rows = new LongSummaryStatistics();
