@@ -84,7 +84,8 @@ class PlantedOutagesTest {
                         TestTempo.start(
                                 data,
                                 "live_store: {max_block_bytes: 8000000, max_trace_idle: 1ms,"
-                                        + " max_trace_live: 1ms}",
+                                        + " max_trace_live: 1ms, wal: {path: '%s'}}"
+                                                .formatted(data.resolve("live")),
                                 "overrides: {defaults: {ingestion: {rate_limit_bytes: 500000000,"
                                     + " burst_size_bytes: 500000000, max_traces_per_user: 0}}}");
                 TempoClient client = tempo.client()) {
