@@ -28,7 +28,7 @@ final class LiveSnapshot implements LivePart {
 
     private final LiveTenant tenant;
     private final UUID blockId;
-    private final SegmentSlices pieces;
+    private final SegmentSlices slices;
 
     /** Null once this has expired. */
     private volatile SpanColumns held;
@@ -52,10 +52,10 @@ final class LiveSnapshot implements LivePart {
             LiveTenant tenant,
             UUID blockId,
             SpanColumns columns,
-            SegmentSlices pieces,
+            SegmentSlices slices,
             long startNanos,
             long endNanos) {
-        this.pieces = pieces;
+        this.slices = slices;
         this.tenant = tenant;
         this.blockId = blockId;
         this.held = columns;
@@ -71,7 +71,7 @@ final class LiveSnapshot implements LivePart {
         if (columns == null) {
             return tenant.part(blockId).map(RecentPart::readable).orElse(this);
         }
-        LiveSnapshot copy = new LiveSnapshot(tenant, blockId, columns, pieces, startNanos, endNanos);
+        LiveSnapshot copy = new LiveSnapshot(tenant, blockId, columns, slices, startNanos, endNanos);
         copy.derived = derived;
         return copy;
     }
@@ -175,13 +175,13 @@ final class LiveSnapshot implements LivePart {
     }
 
     @Override
-    public List<SegmentSlice> pieces() {
-        return pieces.of(columns());
+    public List<SegmentSlice> slices() {
+        return slices.of(columns());
     }
 
     @Override
-    public List<SegmentSlice> pieces(long queryStartNanos, long completeNanos) {
-        return pieces.of(columns(), queryStartNanos, completeNanos);
+    public List<SegmentSlice> slices(long queryStartNanos, long completeNanos) {
+        return slices.of(columns(), queryStartNanos, completeNanos);
     }
 
     /** Sorts only the spans of these traces. */

@@ -51,7 +51,7 @@ final class Segment {
     final Set<UUID> carriedFrom = new HashSet<>();
 
     final GrowingTraces growing = new GrowingTraces();
-    final SegmentSlices pieces = new SegmentSlices();
+    final SegmentSlices slices = new SegmentSlices();
 
     private final SpanColumnsBuilder builder;
     private OtlpColumnAppender appender;
@@ -114,7 +114,7 @@ final class Segment {
         appender.end();
         columns = builder.columns();
         noteTimes(before);
-        pieces.appended(columns, builder.memoryBytes(), lastArrival);
+        slices.appended(columns, builder.memoryBytes(), lastArrival);
         wireBytes += (long) batch.wireBytes() * spans.length / Math.max(1, batch.spanCount());
         firstArrivalMillis = Math.min(firstArrivalMillis, firstArrival);
         lastArrivalMillis = Math.max(lastArrivalMillis, lastArrival);
@@ -176,7 +176,7 @@ final class Segment {
     LiveSnapshot snapshot(LiveTenant tenant) {
         LiveSnapshot last = lastSnapshot.get();
         if (last == null || !last.shows(columns)) {
-            last = new LiveSnapshot(tenant, blockId, columns, pieces, minStartNanos, maxEndNanos);
+            last = new LiveSnapshot(tenant, blockId, columns, slices, minStartNanos, maxEndNanos);
             lastSnapshot = new WeakReference<>(last);
         }
         return last;

@@ -20,18 +20,18 @@ import java.util.function.Supplier;
 
 /**
  * Divides the spans of a segment into {@link SegmentSlice}s as they arrive, and keeps what queries
- * derive from these. A piece ends with the traces that had begun when the piece before it ended, so
- * most of its traces are whole. At low rates, small pieces are provisional: they spare queries from
- * summarizing the same spans again, until one large piece replaces them. Thread-safe.
+ * derive from these. A slice ends with the traces that had begun when the slice before it ended, so
+ * most of its traces are whole. At low rates, small slices are provisional: they spare queries from
+ * summarizing the same spans again, until one large slice replaces them. Thread-safe.
  */
 final class SegmentSlices {
-    /** The interval at which SDKs export. The open piece has the traces of one or two of these. */
-    private static final long PIECE_MILLIS = 5_000;
+    /** The interval at which SDKs export. The open slice has the traces of one or two of these. */
+    private static final long SLICE_MILLIS = 5_000;
 
     /** Fewer spans are summarized in a moment, and their traces should not be split for it. */
     private static final int LEAST_SPANS = 5_000;
 
-    /** Each piece repeats the names of its operations, and adds work to every job. */
+    /** Each slice repeats the names of its operations, and adds work to every job. */
     private static final int LEAST_FINISHED_SPANS = 50_000;
 
     /**
@@ -46,7 +46,7 @@ final class SegmentSlices {
     /** The first cut is the beginning of the segment. */
     private final List<Cut> cuts = new ArrayList<>();
 
-    /** The index of the cut that ends the last finished piece. Later cuts are provisional. */
+    /** The index of the cut that ends the last finished slice. Later cuts are provisional. */
     private int lastFinished;
 
     /** The least recently used comes first. */
@@ -55,7 +55,7 @@ final class SegmentSlices {
     /** The traces and spans that had arrived at the last mark, which is where a cut is prepared. */
     private Cut mark;
 
-    /** Where the pieces that queries share end, and up to which time they are complete. */
+    /** Where the slices that queries share end, and up to which time they are complete. */
     private Cut sharedEnd;
 
     private long sharedCompleteNanos;
@@ -78,7 +78,7 @@ final class SegmentSlices {
         FINISHED
     }
 
-    /** The rows of a finished piece are {@code lasting}: every query needs them. */
+    /** The rows of a finished slice are {@code lasting}: every query needs them. */
     private record Kept(Object value, long bytes, boolean lasting) {}
 
     /**
@@ -94,7 +94,7 @@ final class SegmentSlices {
             mark = new Cut(0, 0, 0, millis);
             cuts.add(mark);
         }
-        if (millis - mark.millis >= PIECE_MILLIS) {
+        if (millis - mark.millis >= SLICE_MILLIS) {
             Cut last = cuts.getLast();
             if (mark.traces > last.traces && spanCount - last.spans >= LEAST_SPANS) {
                 if (spanCount - cuts.get(lastFinished).spans >= LEAST_FINISHED_SPANS) {
@@ -107,12 +107,12 @@ final class SegmentSlices {
         }
     }
 
-    /** The pieces of the columns as they were at some moment. */
+    /** The slices of the columns as they were at some moment. */
     synchronized List<SegmentSlice> of(SpanColumns columns) {
         return until(columns, endOf(columns));
     }
 
-    /** See {@link io.tempo.core.recent.LivePart#pieces(long, long)}. */
+    /** See {@link io.tempo.core.recent.LivePart#slices(long, long)}. */
     synchronized List<SegmentSlice> of(
             SpanColumns columns, long queryStartNanos, long completeNanos) {
         if (sharedEnd != null && sharedEnd.spans > columns.spanCount) {
@@ -130,26 +130,26 @@ final class SegmentSlices {
     }
 
     private List<SegmentSlice> until(SpanColumns columns, Cut end) {
-        List<SegmentSlice> pieces = new ArrayList<>();
+        List<SegmentSlice> slices = new ArrayList<>();
         for (int next = 1; next <= cuts.size(); next++) {
             boolean isLast = next == cuts.size() || cuts.get(next).spans > end.spans;
             Cut to = isLast ? end : cuts.get(next);
             State state =
                     isLast ? State.OPEN : next > lastFinished ? State.PROVISIONAL : State.FINISHED;
-            pieces.add(new Piece(columns, cuts.get(next - 1), to, state, Long.MAX_VALUE));
+            slices.add(new Slice(columns, cuts.get(next - 1), to, state, Long.MAX_VALUE));
             if (isLast) {
                 break;
             }
         }
-        return pieces;
+        return slices;
     }
 
-    /** The pieces that no longer change, and that no earlier call has returned. */
+    /** The slices that no longer change, and that no earlier call has returned. */
     synchronized List<SegmentSlice> takeFinished(SpanColumns columns) {
         List<SegmentSlice> finished = new ArrayList<>();
         for (; taken < lastFinished; taken++) {
             finished.add(
-                    new Piece(
+                    new Slice(
                             columns,
                             cuts.get(taken),
                             cuts.get(taken + 1),
@@ -172,7 +172,7 @@ final class SegmentSlices {
     private synchronized void put(List<Object> key, Kept entry) {
         Kept replaced = kept.put(key, entry);
         keptBytes += entry.bytes - (replaced == null ? 0 : replaced.bytes);
-        // Queries visit the pieces in turn, so eviction by age alone could make all of them miss.
+        // Queries visit the slices in turn, so eviction by age alone could make all of them miss.
         evict(one -> !one.lasting);
         evict(_ -> true);
     }
@@ -189,7 +189,7 @@ final class SegmentSlices {
     }
 
     /** The spans that arrived between two cuts, of the traces that may have begun by a time. */
-    private final class Piece implements SegmentSlice {
+    private final class Slice implements SegmentSlice {
         private final SpanColumns columns;
         private final TraceLayout.Arrivals arrivals;
         private final Cut from;
@@ -201,7 +201,7 @@ final class SegmentSlices {
         /** Its traces, the number of their spans, and the last of these. */
         private record Content(BitSet traces, int spans, int lastSpan) {}
 
-        Piece(SpanColumns columns, Cut from, Cut to, State state, long latestStartNanos) {
+        Slice(SpanColumns columns, Cut from, Cut to, State state, long latestStartNanos) {
             this.columns = columns;
             this.from = from;
             this.to = to;
@@ -225,7 +225,7 @@ final class SegmentSlices {
                 }
             }
             // A fragment without a root may continue an earlier trace, as a consumer does. In the
-            // open piece, most such fragments are of new traces whose root is still on its way.
+            // open slice, most such fragments are of new traces whose root is still on its way.
             if (state != State.OPEN) {
                 later.andNot(withRoot);
                 traces.or(later);
@@ -259,7 +259,7 @@ final class SegmentSlices {
 
         @Override
         public SegmentSlice startingBy(long nanos) {
-            Piece some = new Piece(columns, from, to, state, nanos);
+            Slice some = new Slice(columns, from, to, state, nanos);
             return spanCount() < LEAST_SPANS || 2L * some.spanCount() > spanCount() ? this : some;
         }
 
@@ -280,7 +280,7 @@ final class SegmentSlices {
                                     && value instanceof TableFacts));
         }
 
-        /** Some of the traces of the last piece stay the same while others arrive. */
+        /** Some of the traces of the last slice stay the same while others arrive. */
         @Override
         public Object identity() {
             return latestStartNanos == Long.MAX_VALUE

@@ -14,13 +14,13 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/** The pieces of a segment into which 10,000 spans arrive each second, half of them late. */
+/** The slices of a segment into which 10,000 spans arrive each second, half of them late. */
 class SegmentSlicesTest {
 
     private static final long SECOND = 1_000_000_000;
 
     private final TestSpans spans = new TestSpans();
-    private final SegmentSlices pieces = new SegmentSlices();
+    private final SegmentSlices slices = new SegmentSlices();
     private int tracesPerSecond = 5_000;
     private int seconds;
 
@@ -36,16 +36,16 @@ class SegmentSlicesTest {
                             .end();
                 }
             }
-            pieces.appended(spans.columns(), 200L * spans.columns().spanCount, 1000L * seconds);
+            slices.appended(spans.columns(), 200L * spans.columns().spanCount, 1000L * seconds);
         }
     }
 
     @Test
-    void eachSpanIsInOnePieceAndLateSpansSplitNoTrace() {
+    void eachSpanIsInOneSliceAndLateSpansSplitNoTrace() {
         receive(20);
         SpanColumns columns = spans.columns();
 
-        List<TraceTable> tables = Lists.transform(pieces.of(columns), SegmentSlice::table);
+        List<TraceTable> tables = Lists.transform(slices.of(columns), SegmentSlice::table);
 
         assertThat(tables).hasSize(3);
         assertThat(tables.stream().mapToInt(TraceTable::spanCount).sum())
@@ -55,23 +55,23 @@ class SegmentSlicesTest {
     }
 
     @Test
-    void theRowsOfAFinishedPieceAreMadeOnceAndCountAsMemory() {
+    void theRowsOfAFinishedSliceAreMadeOnceAndCountAsMemory() {
         receive(22);
-        TableFacts rows = TableFacts.of(pieces.of(spans.columns()).getFirst());
-        TableFacts.of(pieces.of(spans.columns()).getLast());
+        TableFacts rows = TableFacts.of(slices.of(spans.columns()).getFirst());
+        TableFacts.of(slices.of(spans.columns()).getLast());
 
         receive(1);
-        List<SegmentSlice> later = pieces.of(spans.columns());
+        List<SegmentSlice> later = slices.of(spans.columns());
 
         assertThat(TableFacts.of(later.getFirst())).isSameAs(rows);
         assertThat(TableFacts.keptWith(later.getLast())).isEmpty();
-        assertThat(pieces.keptBytes()).isGreaterThan(rows.memoryBytes());
+        assertThat(slices.keptBytes()).isGreaterThan(rows.memoryBytes());
     }
 
     @Test
-    void otherValuesDoNotEvictTheRowsOfAFinishedPiece() {
+    void otherValuesDoNotEvictTheRowsOfAFinishedSlice() {
         receive(25);
-        SegmentSlice finished = pieces.of(spans.columns()).getFirst();
+        SegmentSlice finished = slices.of(spans.columns()).getFirst();
         TableFacts rows = TableFacts.of(finished);
 
         for (int filter = 0; filter < 100; filter++) {
@@ -93,19 +93,19 @@ class SegmentSlicesTest {
         while (seconds < 72) {
             receive(1);
             // The sweep summarizes the finished slices.
-            pieces.takeFinished(spans.columns()).forEach(TableFacts::of);
+            slices.takeFinished(spans.columns()).forEach(TableFacts::of);
             assertThat(summarizeUntil(seconds))
                     .as("second %d", seconds)
                     .isBetween(1, 10 * 1_600 + onePush);
         }
-        assertThat(pieces.of(spans.columns())).as("small slices are merged").hasSizeLessThan(5);
+        assertThat(slices.of(spans.columns())).as("small slices are merged").hasSizeLessThan(5);
     }
 
     @Test
     void queryOfAnEarlierRangeSummarizesNoSpans() {
         tracesPerSecond = 800;
         receive(45);
-        pieces.takeFinished(spans.columns()).forEach(TableFacts::of);
+        slices.takeFinished(spans.columns()).forEach(TableFacts::of);
         assertThat(summarizeUntil(20)).isZero();
     }
 
@@ -116,22 +116,22 @@ class SegmentSlicesTest {
         spans.begin(1, 3, 1).time(18 * SECOND, 1).end();
         receive(4);
         assertThat(
-                        pieces.of(spans.columns()).stream()
+                        slices.of(spans.columns()).stream()
                                 .skip(1)
-                                .map(piece -> piece.startingBy(SECOND).spanCount()))
+                                .map(slice -> slice.startingBy(SECOND).spanCount()))
                 .containsExactly(0, 1, 0);
     }
 
     /** Does what a job does, and returns the number of spans whose facts it had to build. */
     private int summarizeUntil(int second) {
         int summarized = 0;
-        for (SegmentSlice whole : pieces.of(spans.columns())) {
-            SegmentSlice piece =
+        for (SegmentSlice whole : slices.of(spans.columns())) {
+            SegmentSlice slice =
                     TableFacts.keptWith(whole).isPresent()
                             ? whole
                             : whole.startingBy(second * SECOND);
-            summarized += TableFacts.keptWith(piece).isPresent() ? 0 : piece.spanCount();
-            TableFacts.of(piece);
+            summarized += TableFacts.keptWith(slice).isPresent() ? 0 : slice.spanCount();
+            TableFacts.of(slice);
         }
         return summarized;
     }
@@ -150,7 +150,7 @@ class SegmentSlicesTest {
     }
 
     private int spansSeen(long queryStartNanos, long completeNanos) {
-        return pieces.of(spans.columns(), queryStartNanos, completeNanos).stream()
+        return slices.of(spans.columns(), queryStartNanos, completeNanos).stream()
                 .mapToInt(SegmentSlice::spanCount)
                 .sum();
     }

@@ -33,7 +33,7 @@ final class FactRun {
     private static final long SECOND = 1_000_000_000;
 
     private final long began = System.nanoTime();
-    private final FactQuery question;
+    private final FactQuery query;
     private final Context context;
     private final FactResult.Builder answer = new FactResult.Builder();
     private final ReadErrors unreadable = new ReadErrors();
@@ -56,8 +56,8 @@ final class FactRun {
         }
     }
 
-    private FactRun(FactQuery question, Context context) {
-        this.question = question;
+    private FactRun(FactQuery query, Context context) {
+        this.query = query;
         this.context = context;
     }
 
@@ -70,7 +70,7 @@ final class FactRun {
         long salt = FactSource.saltOf(job.tenant());
         Context context =
                 new Context(resources, scheduler, salt, new SearchStats(), new HashMap<>());
-        FactRun run = new FactRun(job.task().question(), context);
+        FactRun run = new FactRun(job.task().query(), context);
         visits.accept(run);
         return new JobResult(
                 new Answer.Rows(run.answer.build()),
@@ -81,11 +81,11 @@ final class FactRun {
 
     /** Visits a part of the view that the query has in this process. */
     void visit(RecentPart part) {
-        visit(part, LivePart::pieces);
+        visit(part, LivePart::slices);
     }
 
-    void visit(RecentPart part, Function<LivePart, List<SegmentSlice>> pieces) {
-        ReadWindow window = question.window();
+    void visit(RecentPart part, Function<LivePart, List<SegmentSlice>> slices) {
+        ReadWindow window = query.window();
         if (part.endNanos() / SECOND < window.startSecond() - window.marginSeconds()
                 || part.startNanos() / SECOND > window.endSecond() + window.marginSeconds()) {
             return;
@@ -94,7 +94,7 @@ final class FactRun {
             case BlockPart block -> visit(block, 0, block.rowGroupCount());
             case LivePart live -> {
                 long latest = (window.endSecond() + 1 + LATER_SECONDS) * SECOND;
-                pieces.apply(live).forEach(piece -> answer(new SliceFacts(piece, latest, context)));
+                slices.apply(live).forEach(slice -> answer(new SliceFacts(slice, latest, context)));
             }
         }
     }
@@ -104,7 +104,7 @@ final class FactRun {
     }
 
     void visit(BlockStore store, BlockIndexReader index, int fromRowGroup, int toRowGroup) {
-        if (question instanceof FindSpansWithoutFacts) {
+        if (query instanceof FindSpansWithoutFacts) {
             return;
         }
         try {
@@ -120,7 +120,7 @@ final class FactRun {
     private void answer(FactSource source) {
         try {
             context.job.begin(MemoryCategory.SCAN, 0);
-            question.answer(source, answer);
+            query.answer(source, answer);
             context.job.hold(answer.memoryBytes());
             visited++;
         } catch (IOException | UncheckedIOException e) {

@@ -36,7 +36,7 @@ final class LocalSeries {
 
     private final Cache<Key, CachedResult> results;
 
-    private record Key(BlockIdentity block, TaskKey question) {}
+    private record Key(BlockIdentity block, TaskKey query) {}
 
     LocalSeries(MemoryPool pool) {
         results =
@@ -54,8 +54,8 @@ final class LocalSeries {
     }
 
     private static int bytesOf(Key key, CachedResult result) {
-        long question = key.question.toString().length();
-        return Ints.saturatedCast(ENTRY_BYTES + question + result.memoryBytes());
+        long query = key.query.toString().length();
+        return Ints.saturatedCast(ENTRY_BYTES + query + result.memoryBytes());
     }
 
     /** The series of all parts; {@code scan} gives those of one part. */

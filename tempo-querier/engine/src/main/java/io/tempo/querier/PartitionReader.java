@@ -132,8 +132,8 @@ public final class PartitionReader {
             }
             case Job.Scan scan -> visit(job, scan.task(), views.parts(), views, control);
             case Job.Facts facts -> {
-                Function<LivePart, List<SegmentSlice>> pieces = live -> live.pieces(facts.task().queryStartNanos(), views.completeNanos());
-                yield FactRun.of(facts, control, scheduler, run -> views.parts().forEach(part -> run.visit(part, pieces)));
+                Function<LivePart, List<SegmentSlice>> slices = live -> live.slices(facts.task().queryStartNanos(), views.completeNanos());
+                yield FactRun.of(facts, control, scheduler, run -> views.parts().forEach(part -> run.visit(part, slices)));
             }
             case Job.Recent asked -> new FragmentsRun(control, new ReadErrors()).ofRecent(job.tenant(), asked.task(), views.parts());
             case Job.Join _, Job.Index _, Job.FindSplit _ -> throw new AssertionError("their scopes are no partitions");
@@ -208,7 +208,7 @@ public final class PartitionReader {
                 yield clock.millis() - lag.toMillis() < endMillis;
             }
             case FactTask rows ->
-                    clock.millis() - lag.toMillis() < 1000 * rows.question().window().endSecond();
+                    clock.millis() - lag.toMillis() < 1000 * rows.query().window().endSecond();
             case Task.OfTraces<?> traces -> lag.compareTo(USUAL_LAG) > 0;
             // The scan of the same query reports the lag.
             case Task.OfParts<?> _, JoinTask _, IndexTask<?> _ -> false;

@@ -29,7 +29,7 @@ final class SliceFacts implements FactSource {
     private final SegmentSlice whole;
     private final long latestStartNanos;
     private final FactRun.Context context;
-    private SegmentSlice piece;
+    private SegmentSlice slice;
     private TableFacts rows;
     private TraceTable table;
 
@@ -42,20 +42,20 @@ final class SliceFacts implements FactSource {
 
     private TableFacts rows() {
         if (rows == null) {
-            piece = unjudged().isEmpty() ? whole : whole.startingBy(latestStartNanos);
-            rows = SharedWork.inTurn(piece.identity(), context.job(), this::makeRows);
+            slice = unjudged().isEmpty() ? whole : whole.startingBy(latestStartNanos);
+            rows = SharedWork.inTurn(slice.identity(), context.job(), this::makeRows);
             context.stats().add(rows.traces().size(), 0, 0);
         }
         return rows;
     }
 
     private TableFacts makeRows() {
-        if (TableFacts.keptWith(piece).isEmpty()) {
-            context.job().begin(MemoryCategory.SCAN, SPAN_BYTES * piece.spanCount());
-            context.stats().add(0, piece.spanCount(), 0);
+        if (TableFacts.keptWith(slice).isEmpty()) {
+            context.job().begin(MemoryCategory.SCAN, SPAN_BYTES * slice.spanCount());
+            context.stats().add(0, slice.spanCount(), 0);
             context.did("made the rows of spans in memory");
         }
-        return TableFacts.of(piece);
+        return TableFacts.of(slice);
     }
 
     @Override
@@ -78,10 +78,10 @@ final class SliceFacts implements FactSource {
     @Override
     public void addSums(CountTable countTable) {
         TableFacts all = rows();
-        CountTable sums = piece.kept(CountTable.class, CountTable.class);
+        CountTable sums = slice.kept(CountTable.class, CountTable.class);
         if (sums == null) {
             sums = FactSums.of(all);
-            piece.keep(CountTable.class, sums, sums.memoryBytes());
+            slice.keep(CountTable.class, sums, sums.memoryBytes());
         }
         countTable.add(sums);
     }
@@ -89,10 +89,10 @@ final class SliceFacts implements FactSource {
     @Override
     public void addRoutes(SeriesList routes) throws IOException {
         TableFacts all = rows();
-        RouteSeries series = piece.kept(RouteSeries.class, RouteSeries.class);
+        RouteSeries series = slice.kept(RouteSeries.class, RouteSeries.class);
         if (series == null) {
             series = RouteSeries.of(all);
-            piece.keep(RouteSeries.class, series, series.memoryBytes());
+            slice.keep(RouteSeries.class, series, series.memoryBytes());
         }
         routes.add(series);
     }
@@ -101,13 +101,13 @@ final class SliceFacts implements FactSource {
     public BitSet matching(String query) {
         rows();
         return SharedWork.inTurn(
-                List.of(piece.identity(), query),
+                List.of(slice.identity(), query),
                 context.job(),
                 () -> {
-                    BitSet found = piece.kept(query, BitSet.class);
+                    BitSet found = slice.kept(query, BitSet.class);
                     if (found == null) {
                         found = MatchingTraces.of(TraceQl.parseAndValidate(query)).find(table());
-                        piece.keep(query, found, found.size() / Byte.SIZE + 2L * query.length());
+                        slice.keep(query, found, found.size() / Byte.SIZE + 2L * query.length());
                     }
                     return found;
                 });
@@ -115,8 +115,8 @@ final class SliceFacts implements FactSource {
 
     private TraceTable table() {
         if (table == null) {
-            context.job().begin(MemoryCategory.SCAN, SPAN_BYTES * piece.spanCount());
-            table = piece.table();
+            context.job().begin(MemoryCategory.SCAN, SPAN_BYTES * slice.spanCount());
+            table = slice.table();
         }
         return table;
     }

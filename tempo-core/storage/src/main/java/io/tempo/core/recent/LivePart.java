@@ -42,20 +42,20 @@ public non-sealed interface LivePart extends RecentPart {
         return Optional.empty();
     }
 
-    /** Its spans in pieces, of which only the last one differs from those of later views. */
-    List<SegmentSlice> pieces();
+    /** Its spans in slices, of which only the last one differs from those of later views. */
+    List<SegmentSlice> slices();
 
     /**
-     * As {@link #pieces()}, for a query that opens a new view for each job. While spans arrive,
-     * each view has another last piece, whose cached values are of no use to the next. So this
-     * returns the pieces of an earlier view if that has all the spans that the query needs. Both
+     * As {@link #slices()}, for a query that opens a new view for each job. While spans arrive,
+     * each view has another last slice, whose cached values are of no use to the next. So this
+     * returns the slices of an earlier view if that has all the spans that the query needs. Both
      * times are values of {@link System#nanoTime}.
      *
      * @param queryStartNanos the query needs the spans that were acknowledged before this time
      * @param completeNanos this view has all spans that were acknowledged before this time
      */
-    default List<SegmentSlice> pieces(long queryStartNanos, long completeNanos) {
-        return pieces();
+    default List<SegmentSlice> slices(long queryStartNanos, long completeNanos) {
+        return slices();
     }
 
     /** Whether there are spans of a trace; for asking about many traces. */

@@ -4,7 +4,7 @@ import io.tempo.core.columns.TraceTable;
 
 /**
  * An immutable slice of a live-store's in-memory spans, with a cache for values derived from it. A
- * trace whose spans arrive late has a fragment in several pieces. Thread-safe.
+ * trace whose spans arrive late has a fragment in several slices. Thread-safe.
  */
 public interface SegmentSlice {
     int spanCount();
@@ -16,7 +16,7 @@ public interface SegmentSlice {
     TraceTable table();
 
     /**
-     * Returns the traces that may have begun by {@code nanos} (unix time), or this whole piece if
+     * Returns the traces that may have begun by {@code nanos} (unix time), or this whole slice if
      * it is small, or if those traces have most of its spans.
      */
     SegmentSlice startingBy(long nanos);
@@ -27,6 +27,6 @@ public interface SegmentSlice {
     /** Caches an immutable value that takes {@code bytes} of heap, as long as there is room. */
     void keep(Object key, Object value, long bytes);
 
-    /** Returns a cache key that is equal for pieces with the same spans. */
+    /** Returns a cache key that is equal for slices with the same spans. */
     Object identity();
 }

@@ -377,8 +377,8 @@ final class HashRangesTest {
                     .noneMatch(
                             job ->
                                     job.task() instanceof FactTask rows
-                                            && (rows.question() instanceof ListOrphans
-                                                    || rows.question() instanceof ReadFragments));
+                                            && (rows.query() instanceof ListOrphans
+                                                    || rows.query() instanceof ReadFragments));
         }
     }
 

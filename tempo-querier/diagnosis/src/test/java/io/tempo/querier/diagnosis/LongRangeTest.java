@@ -324,7 +324,7 @@ class LongRangeTest {
         own.index.onJob(
                 job -> {
                     if (job instanceof Job.Facts facts) {
-                        asked.add(facts.task().question());
+                        asked.add(facts.task().query());
                     }
                 });
         try (IndexKit.Server server = own.index.server()) {

@@ -47,7 +47,7 @@ final class MovedRangeTest {
 
     private static List<BlockMeta> blocksOfJobs(BusyHoursKit kit) {
         return kit.jobs.stream()
-                .filter(job -> !(job.task().question() instanceof SumStoredCounts))
+                .filter(job -> !(job.task().query() instanceof SumStoredCounts))
                 .map(job -> job.scope().block().orElseThrow())
                 .distinct()
                 .toList();

@@ -78,10 +78,7 @@ class QuickIncidentsTest {
 
     private long joins() {
         return rounds.stream()
-                .filter(
-                        one ->
-                                one instanceof FactTask rows
-                                        && rows.question() instanceof ListOrphans)
+                .filter(one -> one instanceof FactTask rows && rows.query() instanceof ListOrphans)
                 .count();
     }
 
@@ -134,7 +131,7 @@ class QuickIncidentsTest {
                 .noneMatch(
                         one ->
                                 one instanceof FactTask rows
-                                        && rows.question() instanceof SampleCallTrees);
+                                        && rows.query() instanceof SampleCallTrees);
         if (query.isEmpty()) {
             assertThat(joins()).isZero();
         }

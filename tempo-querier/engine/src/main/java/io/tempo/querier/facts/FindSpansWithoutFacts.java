@@ -27,10 +27,10 @@ public record FindSpansWithoutFacts() implements FactQuery {
     public void answer(FactSource source, FactResult.Builder answer) {
         source.unjudged()
                 .ifPresent(
-                        piece ->
+                        slice ->
                                 answer.list
                                         .addRow()
-                                        .set(SPANS, piece.spanCount())
-                                        .set(ARRIVAL, piece.firstArrivalMillis()));
+                                        .set(SPANS, slice.spanCount())
+                                        .set(ARRIVAL, slice.firstArrivalMillis()));
     }
 }

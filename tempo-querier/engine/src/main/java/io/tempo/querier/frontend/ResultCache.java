@@ -41,7 +41,7 @@ import java.util.UUID;
  */
 public final class ResultCache {
 
-    /** Of a key, an entry and the cache's node, without the answer, the question and the blocks. */
+    /** Of a key, an entry and the cache's node, without the answer, the query and the blocks. */
     private static final int ENTRY_BYTES = 500;
 
     private static final int BLOCK_BYTES = 72;
@@ -54,8 +54,8 @@ public final class ResultCache {
     private final Cache<Key, Entry> entries;
     private volatile long maxBytes;
 
-    /** A question, and where a job's data begins. */
-    private record Key(TenantId tenant, TaskKey question, BlockIdentity block, int rowGroup) {}
+    /** A query, and where a job's data begins. */
+    private record Key(TenantId tenant, TaskKey query, BlockIdentity block, int rowGroup) {}
 
     /**
      * The data of a job.
@@ -84,7 +84,7 @@ public final class ResultCache {
         }
 
         Key key(Job job) {
-            return new Key(job.tenant(), questionOf(job), blocks.getFirst(), fromRowGroup);
+            return new Key(job.tenant(), queryOf(job), blocks.getFirst(), fromRowGroup);
         }
     }
 
@@ -168,10 +168,10 @@ public final class ResultCache {
     record Sum(List<BlockIdentity> blocks, CachedResult result) {}
 
     /** A sum that has only blocks of a set, if one is known. */
-    Optional<Sum> sumAmong(TenantId tenant, TaskKey question, Set<BlockIdentity> wanted) {
+    Optional<Sum> sumAmong(TenantId tenant, TaskKey query, Set<BlockIdentity> wanted) {
         Optional<Sum> found =
                 wanted.stream()
-                        .map(first -> entries.asMap().get(new Key(tenant, question, first, 0)))
+                        .map(first -> entries.asMap().get(new Key(tenant, query, first, 0)))
                         .filter(entry -> entry != null && wanted.containsAll(entry.data.blocks))
                         .max(Comparator.comparingInt(entry -> entry.data.blocks.size()))
                         .filter(_ -> blocks.isCurrent(tenant))
@@ -181,15 +181,15 @@ public final class ResultCache {
     }
 
     /** Keeps a sum while all its blocks are live, in place of one with the same first block. */
-    void putSum(TenantId tenant, TaskKey question, List<BlockMeta> summed, CachedResult sum) {
+    void putSum(TenantId tenant, TaskKey query, List<BlockMeta> summed, CachedResult sum) {
         Data data = new Data(identities(summed), 0, 0);
-        put(new Key(tenant, question, data.blocks.getFirst(), 0), data, sum);
+        put(new Key(tenant, query, data.blocks.getFirst(), 0), data, sum);
     }
 
     private void put(Key key, Data data, CachedResult cached) {
         long bytes =
                 ENTRY_BYTES
-                        + key.question.toString().length()
+                        + key.query.toString().length()
                         + (long) BLOCK_BYTES * data.blocks.size()
                         + cached.memoryBytes();
         if (bytes > Math.min(Integer.MAX_VALUE, maxBytes / MAX_ENTRY_PART)) {
@@ -204,14 +204,14 @@ public final class ResultCache {
     }
 
     /** A result holds only for the traces that its job had; a digest stands for their ids. */
-    private static TaskKey questionOf(Job job) {
-        TaskKey question = taskKeyOf(job).orElseThrow();
+    private static TaskKey queryOf(Job job) {
+        TaskKey query = taskKeyOf(job).orElseThrow();
         if (job.scope() instanceof Scope.StoredBlock block
                 && !block.stripes().equals(Stripes.ALL)) {
-            question = TaskKey.of(question, block.stripes());
+            query = TaskKey.of(query, block.stripes());
         }
         if (job.subset().equals(TraceSubset.ALL) && !(job.scope() instanceof Scope.Shares)) {
-            return question;
+            return query;
         }
         Hasher traces = Hashing.sha256().newHasher().putBytes(job.subset().without().toBytes());
         if (job.scope() instanceof Scope.Shares all) {
@@ -219,7 +219,7 @@ public final class ResultCache {
                 traces.putInt(share.traces().size()).putBytes(share.traces().toBytes());
             }
         }
-        return TaskKey.of(question, traces.hash());
+        return TaskKey.of(query, traces.hash());
     }
 
     /** Empty if results of the job's task are not cached. */

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 
 /** Answers a query of the diagnosis from the facts of a source. Immutable. */
 public final class FactTask implements Task<Answer.Rows> {
-    private final FactQuery question;
+    private final FactQuery query;
     private final long queryStartNanos;
     private final Supplier<RowsMessages.Query> message;
     private final Supplier<HashCode> digest;
@@ -21,16 +21,16 @@ public final class FactTask implements Task<Answer.Rows> {
      * Creates a task that must see the spans acknowledged before {@code queryStartNanos}, a value
      * of {@link System#nanoTime}.
      */
-    public FactTask(FactQuery question, long queryStartNanos) {
-        this.question = question;
+    public FactTask(FactQuery query, long queryStartNanos) {
+        this.query = query;
         this.queryStartNanos = queryStartNanos;
-        this.message = Suppliers.memoize(() -> FactQueryCodec.encode(question));
+        this.message = Suppliers.memoize(() -> FactQueryCodec.encode(query));
         this.digest =
                 Suppliers.memoize(() -> Hashing.sha256().hashBytes(message.get().toByteArray()));
     }
 
-    public FactQuery question() {
-        return question;
+    public FactQuery query() {
+        return query;
     }
 
     /** Returns the {@link System#nanoTime} at which the query began, or a later one. */

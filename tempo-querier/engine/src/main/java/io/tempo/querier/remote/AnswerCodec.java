@@ -55,7 +55,7 @@ final class AnswerCodec {
 
     /** A result as message, its job's id not set. */
     static JobDone.Builder encode(JobResult result, Job job) {
-        return encode(result, job.task() instanceof FactTask rows ? Optional.of(rows.question()) : Optional.empty());
+        return encode(result, job.task() instanceof FactTask rows ? Optional.of(rows.query()) : Optional.empty());
     }
 
     /** Likewise, for any result but that of a query on rows, whose message depends on the query. */

@@ -133,7 +133,7 @@ final class ExpiredSpansTest {
         }
 
         @Override
-        public List<SegmentSlice> pieces() {
+        public List<SegmentSlice> slices() {
             throw new UnsupportedOperationException("no test asks this part for rows");
         }
 
@@ -200,7 +200,7 @@ final class ExpiredSpansTest {
         }
 
         @Override
-        public List<SegmentSlice> pieces() {
+        public List<SegmentSlice> slices() {
             throw new UnsupportedOperationException("no test asks this part for rows");
         }
 

@@ -64,7 +64,7 @@ final class FactWireTest {
     }
 
     private static FactQuery queryOf(Job job) {
-        return ((FactTask) job.task()).question();
+        return ((FactTask) job.task()).query();
     }
 
     private static JobResult resultOf(FactResult facts) {

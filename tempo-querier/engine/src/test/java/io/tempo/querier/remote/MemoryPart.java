@@ -49,7 +49,7 @@ public record MemoryPart(UUID blockId, SpanColumns columns) implements LivePart,
     }
 
     @Override
-    public List<SegmentSlice> pieces() {
+    public List<SegmentSlice> slices() {
         return List.of(this);
     }
 

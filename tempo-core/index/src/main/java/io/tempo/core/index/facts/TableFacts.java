@@ -64,13 +64,13 @@ public final class TableFacts implements RowGroupFacts {
 
     /**
      * Returns the summaries of a {@link SegmentSlice}, a batch of spans in memory that no longer
-     * changes. They are built on first use, and then cached with the piece.
+     * changes. They are built on first use, and then cached with the slice.
      */
-    public static TableFacts of(SegmentSlice piece) {
-        TableFacts rows = keptWith(piece).orElse(null);
+    public static TableFacts of(SegmentSlice slice) {
+        TableFacts rows = keptWith(slice).orElse(null);
         if (rows == null) {
-            rows = of(piece.table());
-            piece.keep(TableFacts.class, rows, rows.memoryBytes());
+            rows = of(slice.table());
+            slice.keep(TableFacts.class, rows, rows.memoryBytes());
         }
         return rows;
     }
@@ -79,8 +79,8 @@ public final class TableFacts implements RowGroupFacts {
      * Returns the summaries that {@link #of(SegmentSlice)} has cached; empty if they have not been
      * built yet.
      */
-    public static Optional<TableFacts> keptWith(SegmentSlice piece) {
-        return Optional.ofNullable(piece.kept(TableFacts.class, TableFacts.class));
+    public static Optional<TableFacts> keptWith(SegmentSlice slice) {
+        return Optional.ofNullable(slice.kept(TableFacts.class, TableFacts.class));
     }
 
     @Override

@@ -52,10 +52,10 @@ public record SettledReport(boolean busy, long endUnixMs) {
                                 .filter(one -> one.source().block().isEmpty())
                                 .toList(),
                         (_, answer) -> {
-                            PackedColumns pieces = answer.list();
-                            for (int row = 0; row < pieces.rows(); row++) {
-                                spans.accept(pieces.get(FindSpansWithoutFacts.SPANS, row));
-                                arrivals.accept(pieces.get(FindSpansWithoutFacts.ARRIVAL, row));
+                            PackedColumns slices = answer.list();
+                            for (int row = 0; row < slices.rows(); row++) {
+                                spans.accept(slices.get(FindSpansWithoutFacts.SPANS, row));
+                                arrivals.accept(slices.get(FindSpansWithoutFacts.ARRIVAL, row));
                             }
                         });
         if (spans.getSum() <= BUSY_SPANS) {
