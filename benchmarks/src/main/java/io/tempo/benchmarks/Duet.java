@@ -48,7 +48,7 @@ final class Duet implements Callable<Integer> {
             """
             noise: with the same jar twice, the ratios differed from 1 by up to
                                                   CPU time  allocation  resident memory
-              default size, idle machine                5%          1%               7%
+              default size, idle machine                5%          5%              17%
               smaller runs, saturated machine           9%          9%              45%
             """;
 
