@@ -286,8 +286,12 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
                 !isFiltered && stored > 2 * ReadBudget.SLOW_REQUEST_TRACES
                         ? ReadBudget.UNFILTERED_SLOW_REQUEST_TRACES
                         : ReadBudget.SLOW_REQUEST_TRACES;
-        return traces.in(
-                window.sampledAt(Math.max(read / stored, ReadBudget.MIN_SLOW_REQUESTS / expected)));
+        double share = Math.max(read / stored, ReadBudget.MIN_SLOW_REQUESTS / expected);
+        FactPlan plan = traces.in(window.sampledAt(share));
+        // Only a filter needs the split traces to be joined.
+        return isFiltered
+                ? plan
+                : new FactPlan(plan.window(), plan.sources(), plan.coverage(), NONE);
     }
 
     /** Returns how many seconds beyond a time the spans of its traces are looked for. */

@@ -267,6 +267,7 @@ final class ReadPlannerTest {
 
         assertThat(frequent.coverage()).isEqualTo(new Coverage.FirstRows(1.0 / 16));
         assertThat(rare.coverage()).isEqualTo(Coverage.Complete.ALL);
+        assertThat(rare.join()).isEqualTo(JoinStrategy.Simple.NONE);
     }
 
     private static List<PlannedJob> scans(Task.OfTables<?> task) {

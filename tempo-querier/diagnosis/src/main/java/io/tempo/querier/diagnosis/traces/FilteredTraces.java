@@ -110,7 +110,6 @@ public final class FilteredTraces {
             long stepSeconds,
             Kind... kinds)
             throws InterruptedException {
-
         FactRequest request = selection.request(limit);
         FactReader reader = session.read((planner, all) -> planner.facts(all, request));
         reader.plan().sample().ifPresent(sample -> session.keep(sample.memoryBytes()));
@@ -124,7 +123,6 @@ public final class FilteredTraces {
      */
     public static FilteredTraces sketchOf(DiagnosisSession session, DiagnosisFilter time)
             throws InterruptedException {
-
         FactReader reader = session.read((planner, all) -> planner.sketch(all, time.window()));
         return new FilteredTraces(
                 session, time.everything(), reader, time.plan(time.seconds()), null);
