@@ -9,8 +9,8 @@ permissions:
   contents: read
 
 env:
-  # The last release; see RELEASING.md.
-  PREVIOUS: f9da1e39
+  # The last release; see RELEASING.md. Without quotes, a commit such as 17e22704 is a number.
+  PREVIOUS: 'f9da1e39'
 
 jobs:
   from-last-release:
