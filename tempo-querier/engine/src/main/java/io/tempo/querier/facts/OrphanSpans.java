@@ -41,7 +41,7 @@ public record OrphanSpans(
         int repeats = 0;
         HashIndex tops = new HashIndex(0);
         for (PackedColumns list : lists) {
-            boolean isFirst = true;
+            int previousErrors = -1;
             long previous = 0;
             for (int row = 0; row < list.rows(); row++) {
                 int parent = list.getInt(ListOrphans.PARENT_ID, row);
@@ -55,13 +55,14 @@ public record OrphanSpans(
                                     : 0;
                 }
                 all += parent == 0 ? 0 : 1;
-                // The orphans of a trace follow each other.
+                // The orphans of a trace follow each other, but may come from several sources.
                 long key = list.get(ListOrphans.KEY, row);
-                if (parent != 0 && (isFirst || key != previous)) {
-                    isFirst = false;
+                int errors = list.getInt(ListOrphans.HAS_ERRORS, row);
+                if (parent != 0 && (key != previous || errors != previousErrors)) {
+                    previousErrors = errors;
                     previous = key;
                     traces++;
-                    failing += list.getInt(ListOrphans.HAS_ERRORS, row);
+                    failing += errors;
                 }
                 random += list.getInt(ListOrphans.HAS_RANDOM_ID, row);
             }
