@@ -60,6 +60,9 @@ final class SegmentSlices {
 
     private long sharedCompleteNanos;
 
+    private long lastArrivalMillis;
+    private boolean isIdle;
+
     private long segmentBytes;
     private int taken;
     private long keptBytes;
@@ -90,6 +93,8 @@ final class SegmentSlices {
     synchronized void appended(SpanColumns columns, long heapBytes, long millis) {
         int spanCount = columns.spanCount;
         segmentBytes = heapBytes;
+        lastArrivalMillis = millis;
+        isIdle = false;
         if (mark == null) {
             mark = new Cut(0, 0, 0, millis);
             cuts.add(mark);
@@ -105,6 +110,11 @@ final class SegmentSlices {
             }
             mark = new Cut(columns.traceCount, spanCount, spanCount, millis);
         }
+    }
+
+    /** Only arrivals close a slice, so without them the last one must count as closed. */
+    synchronized void checkIdle(long nowMillis) {
+        isIdle = nowMillis - lastArrivalMillis >= SLICE_MILLIS;
     }
 
     /** The slices of the columns as they were at some moment. */
@@ -134,8 +144,8 @@ final class SegmentSlices {
         for (int next = 1; next <= cuts.size(); next++) {
             boolean isLast = next == cuts.size() || cuts.get(next).spans > end.spans;
             Cut to = isLast ? end : cuts.get(next);
-            State state =
-                    isLast ? State.OPEN : next > lastFinished ? State.PROVISIONAL : State.FINISHED;
+            State closed = isLast || next > lastFinished ? State.PROVISIONAL : State.FINISHED;
+            State state = isLast && !isIdle ? State.OPEN : closed;
             slices.add(new Slice(columns, cuts.get(next - 1), to, state, Long.MAX_VALUE));
             if (isLast) {
                 break;

@@ -122,6 +122,19 @@ class SegmentSlicesTest {
                 .containsExactly(0, 1, 0);
     }
 
+    @Test
+    void lateConsumerOfAnEarlierTraceIsKeptOnceTrafficHasStopped() {
+        tracesPerSecond = 800;
+        receive(18);
+        spans.begin(1, 3, 1).time(18 * SECOND, 1).end();
+        receive(1);
+
+        slices.checkIdle(19_000);
+        assertThat(slices.of(spans.columns()).getLast().startingBy(SECOND).spanCount()).isZero();
+        slices.checkIdle(23_000);
+        assertThat(slices.of(spans.columns()).getLast().startingBy(SECOND).spanCount()).isOne();
+    }
+
     /** Does what a job does, and returns the number of spans whose facts it had to build. */
     private int summarizeUntil(int second) {
         int summarized = 0;
