@@ -264,9 +264,14 @@ final class FaultEvents {
                         .map(span -> span.latestArrival)
                         .distinct()
                         .toList();
+        // A span of the Kafka receiver has arrived at some time before a query first found it.
+        Duration near = Duration.ofHours(2);
         return span ->
                 arrivals.stream()
-                        .anyMatch(t -> Duration.between(t, span.latestArrival).abs().toHours() < 2);
+                        .anyMatch(
+                                t ->
+                                        t.plus(near).isAfter(span.earliestArrival)
+                                                && t.minus(near).isBefore(span.latestArrival));
     }
 
     /** As a copy of the bucket does that meets the renaming of a meta. */
