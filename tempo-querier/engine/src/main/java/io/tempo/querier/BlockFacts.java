@@ -81,7 +81,7 @@ final class BlockFacts implements FactSource {
     private RowGroupFacts rows() {
         if (rows == null) {
             rows = indexed().<RowGroupFacts>flatMap(this::stored).orElseGet(this::made);
-            job.beforeDecode(rows.memoryBytes());
+            job.beforeDecode(heldBytes());
             context.stats().add(rows.traces().size(), 0, 0);
         }
         return rows;
@@ -131,7 +131,11 @@ final class BlockFacts implements FactSource {
 
     private void releaseColumns() {
         job.end();
-        job.begin(MemoryCategory.SCAN, rows == null ? 0 : rows.memoryBytes());
+        job.begin(MemoryCategory.SCAN, heldBytes());
+    }
+
+    private long heldBytes() {
+        return rows == null ? 0 : rows.memoryBytes() + rows.traces().decodedBytes();
     }
 
     @Override

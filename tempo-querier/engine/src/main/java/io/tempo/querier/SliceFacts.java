@@ -44,6 +44,7 @@ final class SliceFacts implements FactSource {
         if (rows == null) {
             slice = unjudged().isEmpty() ? whole : whole.startingBy(latestStartNanos);
             rows = SharedWork.inTurn(slice.identity(), context.job(), this::makeRows);
+            context.job().beforeDecode(rows.traces().decodedBytes());
             context.stats().add(rows.traces().size(), 0, 0);
         }
         return rows;

@@ -6,7 +6,8 @@ import java.util.List;
 
 /**
  * All thresholds beyond which a query reads only a part of its data. The components are those that
- * tests lower. Immutable.
+ * tests lower. Only the sample of TraceQL's {@code compare()} is sized elsewhere, by each job
+ * ({@code SeriesTask}). Immutable.
  *
  * @param maxTraces the diagnosis samples a range with more traces, or with half as many if it has a
  *     filter, which costs about as much again. The default is two hours at 30,000 spans a second
@@ -79,6 +80,12 @@ public record ReadBudget(
     /** The errors of a longer block are not counted by second, which takes quadratic time. */
     public static final long MAX_SECONDS_BY_SECOND = 2 * 3600;
 
+    /** A request waits while Tempo 2's blocks are compared, so only the newest this large are. */
+    public static final long DUPLICATE_BYTES = 64 << 20;
+
+    /** The same for their number, since each costs requests to the bucket however small it is. */
+    public static final int DUPLICATE_BLOCKS = 200;
+
     /** Enough to show who usually calls whom. */
     static final long SKETCH_TRACES = 100_000;
 
@@ -150,8 +157,29 @@ public record ReadBudget(
     /** That sample grows until it can be expected to have this many slow requests. */
     static final double MIN_SLOW_REQUESTS = 300;
 
+    /** The steps of all series that are searched for slowdowns, the costliest part of detection. */
+    public static final int SLOWDOWN_STEPS = 150_000;
+
     /** The map of a long range starts no optional search after this many of its 500 jobs. */
     public static final int MAP_JOBS = 350;
+
+    /** Span links are not indexed, so the map follows only those of the range's last hours. */
+    public static final long LINK_SECONDS = 6 * 3600;
+
+    /** The services with the most links; each costs at least two searches. */
+    public static final int LINK_SERVICES = 20;
+
+    /** Of each service, enough to show a sender of one message in twenty. */
+    public static final int LINK_TRACES = 50;
+
+    /** Each hundred of them costs a search. */
+    public static final int LINKS_PER_SERVICE = 300;
+
+    /** A search shows only a span's first link, so this many traces are also read by their ID. */
+    public static final int WHOLE_LINK_TRACES = 3;
+
+    /** So many if one has several links, since a batch of messages may have several senders. */
+    public static final int WHOLE_BATCH_TRACES = 10;
 
     // Samples of traces
 
@@ -175,6 +203,50 @@ public record ReadBudget(
 
     /** A smaller sample would show only chance, so this many are drawn however large they are. */
     public static final int MIN_SAMPLED_TRACES = 50;
+
+    // Samples of attributes
+
+    /** For each side of a comparison: a value's share is then right within 4.5 points. */
+    public static final int ATTRIBUTE_TRACES = 500;
+
+    /** The spans of a trace whose attributes are compared; further ones are mostly repetitions. */
+    public static final int ATTRIBUTE_SPANS_PER_TRACE = 50;
+
+    /** Only the most important findings get attributes and a history, since each needs queries. */
+    public static final int FINDINGS_WITH_ATTRIBUTES = 3;
+
+    /**
+     * For the slow or failed calls of a finding, which report only values that many of them have.
+     */
+    public static final int BAD_CALL_TRACES = 150;
+
+    /** Up to this many calls of a trace, one search reads both the slow ones and the others. */
+    public static final int CALLS_PER_TRACE = 10;
+
+    /** The operations around the findings whose values are listed; each costs a search per side. */
+    public static final int OPERATIONS_WITH_VALUES = 6;
+
+    /** For each of them, which shows a value of one call in a hundred about ten times. */
+    public static final int VALUE_TRACES = 1000;
+
+    /** Beyond {@link #sampleTraces}, few sampled traces share a page, so each costs more. */
+    public static final int VALUE_TRACES_OF_LARGE_RANGE = 200;
+
+    /** The hash range of a block with fewer traces says little about where its partition ends. */
+    public static final int MIN_PARTITION_TRACES = 100;
+
+    /** Sampling only a share of the partitions saves too few blocks beyond this one. */
+    public static final double MAX_PARTITION_SHARE = 0.75;
+
+    /**
+     * Rounding a range by this fraction (1/n) lets the result cache serve it after a small move.
+     */
+    public static final int STABLE_RANGE_DIVISOR = 8;
+
+    /**
+     * With less of its sample inside the exact range, too little is left, and it is drawn again.
+     */
+    public static final double MIN_STABLE_SHARE = 0.75;
 
     /**
      * Attributes are first sampled from this many row groups; each costs a page of every column.

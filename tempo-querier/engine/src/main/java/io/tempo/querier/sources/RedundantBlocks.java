@@ -9,6 +9,7 @@ import io.tempo.core.split.DuplicateSpans;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.PossibleDuplicate;
 import io.tempo.core.storage.blocks.TenantBlocks;
+import io.tempo.querier.plan.ReadBudget;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,11 +31,6 @@ import java.util.concurrent.locks.ReentrantLock;
 final class RedundantBlocks {
     private static final Logger log = LoggerFactory.getLogger(RedundantBlocks.class);
 
-    /** A query waits for the comparisons, so only the newest blocks within these limits count. */
-    private static final long MAX_BYTES = 64 << 20;
-
-    private static final int MAX_BLOCKS = 200;
-
     private final BlockStore store;
 
     /** One comparison runs at a time, because its memory is outside the pool. */
@@ -43,7 +39,7 @@ final class RedundantBlocks {
     /** By a block and its originals. Entries expire, so that a failed comparison is repeated. */
     private final Cache<List<BlockIdentity>, Boolean> results =
             Caffeine.newBuilder()
-                    .maximumSize(50 * MAX_BLOCKS)
+                    .maximumSize(50 * ReadBudget.DUPLICATE_BLOCKS)
                     .expireAfterWrite(Duration.ofHours(1))
                     .build();
 
@@ -54,8 +50,8 @@ final class RedundantBlocks {
     /** The ids of the live blocks that are known to be redundant. */
     Set<UUID> among(TenantBlocks blocks) throws InterruptedException {
         Set<UUID> redundant = new HashSet<>();
-        long bytesLeft = MAX_BYTES;
-        int blocksLeft = MAX_BLOCKS;
+        long bytesLeft = ReadBudget.DUPLICATE_BYTES;
+        int blocksLeft = ReadBudget.DUPLICATE_BLOCKS;
         for (PossibleDuplicate candidate : blocks.possibleDuplicates()) {
             bytesLeft -= candidate.size();
             blocksLeft -= 1 + candidate.originals().size();

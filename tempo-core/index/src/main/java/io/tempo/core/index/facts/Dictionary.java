@@ -63,14 +63,20 @@ final class Dictionary {
     /** The approximate heap size of a decoded string or span type. */
     private static final int DECODED_BYTES = 80;
 
+    /** An error type has about eight strings, so fewer of them are cached. */
+    private static final int DECODED_ERROR_BYTES = 8 * DECODED_BYTES;
+
+    private static final int MAX_DECODED_ERRORS = MAX_DECODED / 8;
+
     private final ByteStrings texts;
     private final ByteStrings errorTypes;
     private final PackedColumns spanTypes;
 
     /**
      * The decoded entries take many times the size of the rows, and a query can hold the rows of
-     * hundreds of row groups. So they are kept only until the next garbage collection. This needs
-     * no lock: two threads may decode the same entry, which is harmless because it is immutable.
+     * hundreds of row groups. So only a running job reserves their {@link #decodedBytes}, and they
+     * are kept only until the next garbage collection. This needs no lock: two threads may decode
+     * the same entry, which is harmless because it is immutable.
      */
     private WeakReference<Decoded> decoded = new WeakReference<>(null);
 
@@ -78,7 +84,7 @@ final class Dictionary {
         final String[] ofTexts = new String[Math.min(MAX_DECODED, texts.size())];
         final SpanDimensions[] ofSpans =
                 new SpanDimensions[Math.min(MAX_DECODED, spanTypes.rows())];
-        final ErrorType[] ofErrors = new ErrorType[Math.min(MAX_DECODED / 8, errorTypes.size())];
+        final ErrorType[] ofErrors = new ErrorType[Math.min(MAX_DECODED_ERRORS, errorTypes.size())];
     }
 
     private Dictionary(ByteStrings texts, ByteStrings errorTypes, PackedColumns spanTypes) {
@@ -163,6 +169,14 @@ final class Dictionary {
 
     long memoryBytes() {
         return texts.memoryBytes() + errorTypes.memoryBytes() + spanTypes.memoryBytes();
+    }
+
+    /** The approximate heap size of the cache once it has every entry that it may keep. */
+    long decodedBytes() {
+        return (long) DECODED_BYTES
+                        * (Math.min(MAX_DECODED, texts.size())
+                                + Math.min(MAX_DECODED, spanTypes.rows()))
+                + (long) DECODED_ERROR_BYTES * Math.min(MAX_DECODED_ERRORS, errorTypes.size());
     }
 
     void write(PageOutput out) {

@@ -310,6 +310,14 @@ public final class TraceFacts implements Cacheable {
                 + boundarySpans.memoryBytes();
     }
 
+    /**
+     * Returns the approximate bytes of heap, beyond {@link #memoryBytes}, that names and types take
+     * while they are being read. They are freed by the next garbage collection.
+     */
+    public long decodedBytes() {
+        return dictionary.decodedBytes();
+    }
+
     /** Writes the rows, with the strings and types that they refer to. */
     public void write(PageOutput out) {
         dictionary.write(out);

@@ -5,6 +5,7 @@ import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.plan.ReadBudget;
 import io.tempo.querier.plan.SampleLimit;
 
 import java.util.ArrayList;
@@ -73,7 +74,8 @@ public final class AttributePlan {
     static List<List<ErrorImpact.Field>> sharedBy(List<Calls> calls, FilteredTraces current)
             throws InterruptedException {
         List<List<ErrorImpact.Field>> shared =
-                new ArrayList<>(Collections.nCopies(Changes.EXAMINED, List.of()));
+                new ArrayList<>(
+                        Collections.nCopies(ReadBudget.FINDINGS_WITH_ATTRIBUTES, List.of()));
         for (Calls one : calls) {
             shared.set(one.finding, one.bad.shared(current, one.example));
         }

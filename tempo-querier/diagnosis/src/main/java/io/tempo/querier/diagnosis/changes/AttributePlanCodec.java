@@ -11,6 +11,7 @@ import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.changes.AttributePlan.Calls;
 import io.tempo.querier.diagnosis.changes.AttributePlan.Counted;
 import io.tempo.querier.diagnosis.changes.AttributePlan.Group;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -72,17 +73,17 @@ final class AttributePlanCodec {
             CodedInputStream in = CodedInputStream.newInstance(inflated.readNBytes(MAX_BYTES));
             checkArgument(in.readUInt32() == VERSION, "unknown version");
             List<Calls> calls = new ArrayList<>();
-            for (int left = readCount(in, Changes.EXAMINED); left > 0; left--) {
+            for (int left = readCount(in, ReadBudget.FINDINGS_WITH_ATTRIBUTES); left > 0; left--) {
                 calls.add(
                         new Calls(
-                                readCount(in, Changes.EXAMINED - 1),
+                                readCount(in, ReadBudget.FINDINGS_WITH_ATTRIBUTES - 1),
                                 new BadCalls(readOperation(in), in.readSInt64()),
                                 new ChangeReport.Example(
                                         TraceId.fromHex(in.readString()).toHex(),
                                         HexFormat.of().toHexDigits(in.readFixed64()))));
             }
             List<Group> groups = new ArrayList<>();
-            int allowed = OperationValues.MAX_OPERATIONS;
+            int allowed = ReadBudget.OPERATIONS_WITH_VALUES;
             for (int left = readCount(in, allowed); left > 0; left--) {
                 Operation entry = readOperation(in);
                 List<Counted> operations = new ArrayList<>();

@@ -15,6 +15,7 @@ import io.tempo.querier.diagnosis.errors.FieldShares;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.ListMatchingTraces;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -29,11 +30,7 @@ import java.util.stream.LongStream;
  */
 public record BadCalls(Operation operation, long limitMicros) {
 
-    private static final int SAMPLE_SIZE = 150;
     private static final int MAX_FIELDS = 2;
-
-    /** Up to this many calls of a trace are read together, the slow ones and the others. */
-    private static final int CALLS_PER_TRACE = 10;
 
     /** A value is reported only if at least this share of the slow or failed calls has it. */
     private static final double MIN_SHARE = 0.4;
@@ -93,15 +90,17 @@ public record BadCalls(Operation operation, long limitMicros) {
             return List.of();
         }
         AttributeSampler all = AttributeSampler.ofSpans(population.everything()).stable();
-        AttributeSampler.Picked calls = all.withAny(List.of(operation), SAMPLE_SIZE);
+        AttributeSampler.Picked calls = all.withAny(List.of(operation), ReadBudget.BAD_CALL_TRACES);
         DiagnosisFilter time = population.filter().everything();
         if (!areFailures()) {
             // One search reads the pages once, and its cached result serves any limit.
             List<WeightedTrace> both =
-                    calls.search(time.spans("{ " + all() + " }", paths.select()), CALLS_PER_TRACE);
+                    calls.search(
+                            time.spans("{ " + all() + " }", paths.select()),
+                            ReadBudget.CALLS_PER_TRACE);
             if (both.stream()
                     .flatMap(one -> one.trace().spanSets().stream())
-                    .allMatch(set -> set.matched() <= CALLS_PER_TRACE)) {
+                    .allMatch(set -> set.matched() <= ReadBudget.CALLS_PER_TRACE)) {
                 Predicate<SpanMatch> isSlow = call -> call.durationNanos() > 1000 * limitMicros;
                 return distinctive(
                         paths, firstCalls(both, isSlow), firstCalls(both, isSlow.negate()));
@@ -112,7 +111,7 @@ public record BadCalls(Operation operation, long limitMicros) {
                         ? all.pick(
                                 ListMatchingTraces.Test.FAILED_OPERATION,
                                 LongStream.of(operation.hash()),
-                                SAMPLE_SIZE)
+                                ReadBudget.BAD_CALL_TRACES)
                         : calls;
         return distinctive(
                 paths,

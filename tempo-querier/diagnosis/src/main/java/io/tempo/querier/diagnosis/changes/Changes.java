@@ -55,12 +55,6 @@ public final class Changes {
      */
     private static final int SMALL_SAMPLE = 200;
 
-    /**
-     * Only this many of the most important findings get their attributes and history examined,
-     * since each needs extra queries.
-     */
-    static final int EXAMINED = 3;
-
     private final ComparedSamples sides;
     private final CallTree tree;
     private final List<List<Difference>> ranked;
@@ -173,7 +167,7 @@ public final class Changes {
         List<String> all = new ArrayList<>(warnings);
         List<Operation> roots =
                 shown.stream()
-                        .limit(EXAMINED)
+                        .limit(ReadBudget.FINDINGS_WITH_ATTRIBUTES)
                         .flatMap(one -> one.getFirst().nodes().stream())
                         .map(node -> node.root().operation())
                         .toList();
@@ -189,7 +183,7 @@ public final class Changes {
 
     private List<AttributePlan.Calls> examinedCalls() {
         List<AttributePlan.Calls> examined = new ArrayList<>();
-        for (int i = 0; i < Math.min(EXAMINED, shown.size()); i++) {
+        for (int i = 0; i < Math.min(ReadBudget.FINDINGS_WITH_ATTRIBUTES, shown.size()); i++) {
             Difference first = shown.get(i).getFirst();
             Optional<AffectedCalls> affected = AffectedCalls.of(sides.session(), first);
             Optional<ChangeReport.Example> example = first.example().flatMap(examples::of);
@@ -227,14 +221,14 @@ public final class Changes {
     }
 
     /**
-     * Returns the call tree nodes of the top {@link #EXAMINED} findings. If the first is a real
-     * change, it skips operations that have always been this slow or failing, since their
-     * attributes would mislead.
+     * Returns the call tree nodes of the top {@link ReadBudget#FINDINGS_WITH_ATTRIBUTES} findings.
+     * If the first is a real change, it skips operations that have always been this slow or
+     * failing, since their attributes would mislead.
      */
     private List<CallNode> leading(List<ChangeReport.Finding> findings) {
         return IntStream.range(0, findings.size())
                 .filter(i -> findings.getFirst().usual() || !findings.get(i).usual())
-                .limit(EXAMINED)
+                .limit(ReadBudget.FINDINGS_WITH_ATTRIBUTES)
                 .mapToObj(i -> ranked.get(i).getFirst().nodes().getFirst().members().getFirst())
                 .toList();
     }
@@ -257,7 +251,7 @@ public final class Changes {
             findings.add(
                     finding(
                             ofOperation,
-                            index < EXAMINED,
+                            index < ReadBudget.FINDINGS_WITH_ATTRIBUTES,
                             Iterables.get(shared, index, List.of())));
         }
         return findings;

@@ -8,6 +8,7 @@ import io.tempo.querier.diagnosis.errors.ExamplePaths;
 import io.tempo.querier.diagnosis.errors.FieldShares;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.List;
 import java.util.Objects;
@@ -39,7 +40,7 @@ final class DifferingAttributes {
         }
         FilteredTraces now = sides.now().population();
         FilteredTraces before = sides.before().population();
-        int size = FieldShares.SAMPLE_SIZE;
+        int size = ReadBudget.ATTRIBUTE_TRACES;
         AttributeSampler.Picked earlier =
                 new AttributeSampler(before).stable().withAny(roots, size);
         List<WeightedTrace> current =

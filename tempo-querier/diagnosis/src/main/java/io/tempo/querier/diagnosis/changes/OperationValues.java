@@ -20,6 +20,7 @@ import io.tempo.querier.diagnosis.errors.FieldShares;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.frontend.DiagnosisQueries.Located;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -38,11 +39,6 @@ import java.util.stream.Collectors;
  */
 public record OperationValues(
         String service, String operation, String query, List<Field> current, List<Field> baseline) {
-
-    static final int MAX_OPERATIONS = 6;
-    private static final int TRACES = 1000;
-
-    private static final int TRACES_OF_LARGE_RANGE = 200;
 
     /**
      * Limits the values for each attribute. Any value beyond the 50 most frequent has a share of at
@@ -129,7 +125,7 @@ public record OperationValues(
     /**
      * Returns the given nodes, the nodes through which requests enter their services, and their
      * roots, as far as they occur in both samples. Each operation appears once, up to {@link
-     * #MAX_OPERATIONS}.
+     * ReadBudget#OPERATIONS_WITH_VALUES}.
      */
     private static List<CallNode> callsAround(List<CallNode> leading) {
         Map<List<String>, CallNode> calls = new LinkedHashMap<>();
@@ -141,7 +137,7 @@ public record OperationValues(
                 }
             }
         }
-        return calls.values().stream().limit(MAX_OPERATIONS).toList();
+        return calls.values().stream().limit(ReadBudget.OPERATIONS_WITH_VALUES).toList();
     }
 
     private static CallNode entryOf(CallNode call) {
@@ -159,7 +155,10 @@ public record OperationValues(
     private static List<Located> sampleOf(
             FilteredTraces side, Operation entry, FilteredTraces other)
             throws InterruptedException {
-        int limit = AttributeSampler.isLarge(side) ? TRACES_OF_LARGE_RANGE : TRACES;
+        int limit =
+                AttributeSampler.isLarge(side)
+                        ? ReadBudget.VALUE_TRACES_OF_LARGE_RANGE
+                        : ReadBudget.VALUE_TRACES;
         AttributeSampler.Picked traces =
                 AttributeSampler.ofSpans(side).withAny(List.of(entry), limit);
         boolean overlaps = other != null && other.filter().overlaps(side.filter());

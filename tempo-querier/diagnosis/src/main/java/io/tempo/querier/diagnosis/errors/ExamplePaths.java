@@ -21,6 +21,7 @@ import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.job.TraceColumns;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -131,7 +132,7 @@ public final class ExamplePaths {
                         .limit(MAX_OPERATIONS)
                         .collect(Collectors.joining(") || (", "{ (", ") }"));
         return traces.search(
-                time.everything().spans(filter, select()), FieldShares.SPANS_PER_TRACE);
+                time.everything().spans(filter, select()), ReadBudget.ATTRIBUTE_SPANS_PER_TRACE);
     }
 
     /** Returns a TraceQL {@code select} stage for the service name and the collected attributes. */

@@ -29,9 +29,6 @@ import java.util.stream.Stream;
  */
 public final class FieldShares {
 
-    public static final int SAMPLE_SIZE = 500;
-    static final int SPANS_PER_TRACE = 50;
-
     private static final int MAX_VALUES = 5;
     private static final int MAX_VALUE_LENGTH = 200;
 

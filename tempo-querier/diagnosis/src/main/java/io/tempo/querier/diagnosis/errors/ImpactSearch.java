@@ -8,6 +8,7 @@ import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.ErrorTally;
 import io.tempo.querier.facts.ListMatchingTraces;
 import io.tempo.querier.facts.ReportNumbers;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -39,7 +40,7 @@ final class ImpactSearch {
 
     ErrorImpact run(ErrorReport.Group described) throws InterruptedException {
         ExamplePaths paths = paths();
-        int size = FieldShares.SAMPLE_SIZE;
+        int size = ReadBudget.ATTRIBUTE_TRACES;
         LongStream errors = group.members().stream().mapToLong(ListMatchingTraces::hashOf);
         AttributeSampler.Picked failing =
                 new AttributeSampler(population).pick(ListMatchingTraces.Test.ERROR, errors, size);

@@ -4,6 +4,7 @@ import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.querier.diagnosis.incident.series.RequestSums;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,8 +18,6 @@ import java.util.Set;
  * ranked by the waiting time that their worst step adds, since slowdowns are ranked by that too.
  */
 final class SlowestSeries {
-    /** The most steps with requests in all chosen series together. */
-    private static final int MAX_STEPS = 150_000;
 
     private record Ranked(SeriesKey key, double addedMillis, int steps) {}
 
@@ -37,7 +36,7 @@ final class SlowestSeries {
         long steps = 0;
         for (Ranked one : ranked) {
             steps += one.steps;
-            if (steps > MAX_STEPS) {
+            if (steps > ReadBudget.SLOWDOWN_STEPS) {
                 skipped.add(one.key);
             }
         }

@@ -15,6 +15,7 @@ import io.tempo.core.traceql.metrics.Series;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.map.ServiceMap.Edge;
 import io.tempo.querier.diagnosis.map.ServiceMap.Node;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -32,19 +33,7 @@ import java.util.stream.Collectors;
  */
 final class LinkEdges {
     private static final String HAS_LINK = "link:spanID != nil";
-    private static final long RECENT_SECONDS = 6 * 3600;
-    private static final int MAX_SERVICES = 20;
-    private static final int TRACES_PER_SERVICE = 50;
     private static final int LINKS_PER_SEARCH = 100;
-    private static final int MAX_LINKS = 300;
-
-    /**
-     * How many traces of a service are read in full to find all their links. If one of them has
-     * several links, as a batch of messages does, {@link #BATCHES_READ} traces are read.
-     */
-    private static final int TRACES_READ = 3;
-
-    private static final int BATCHES_READ = 10;
 
     private record Link(String traceId, String spanId) {
         String condition() {
@@ -60,8 +49,10 @@ final class LinkEdges {
     static List<Edge> find(MapSource source, DiagnosisFilter traces) throws InterruptedException {
         long end = traces.endSeconds();
         DiagnosisFilter recent =
-                traces.during(Math.max(traces.startSeconds(), end - RECENT_SECONDS), end);
-        String busiest = " | count_over_time() by (%s) | topk(%d)".formatted(SERVICE, MAX_SERVICES);
+                traces.during(Math.max(traces.startSeconds(), end - ReadBudget.LINK_SECONDS), end);
+        String busiest =
+                " | count_over_time() by (%s) | topk(%d)"
+                        .formatted(SERVICE, ReadBudget.LINK_SERVICES);
         List<Edge> edges = new ArrayList<>();
         // Look for services with links in all traces, ignoring the user's filter. Only then can the
         // query use the counts that indexes have precomputed.
@@ -90,12 +81,13 @@ final class LinkEdges {
             MapSource source, DiagnosisFilter recent, String service, String condition)
             throws InterruptedException {
         Set<String> services = new TreeSet<>();
-        // Sort by hash before cutting to MAX_LINKS, so that the cut does not drop all links of one
+        // Sort by hash before cutting to ReadBudget.LINKS_PER_SERVICE, so that the cut does not
+        // drop all links of one
         // sender.
         List<Link> links =
                 linksOf(source, recent, service, condition).stream()
                         .sorted(Comparator.comparingInt(link -> link.hashCode() * 0x9E3779B9))
-                        .limit(MAX_LINKS)
+                        .limit(ReadBudget.LINKS_PER_SERVICE)
                         .toList();
         for (List<Link> some : Lists.partition(links, LINKS_PER_SEARCH)) {
             if (!services.isEmpty() && !source.hasJobsLeft()) {
@@ -105,7 +97,7 @@ final class LinkEdges {
             DiagnosisFilter spans =
                     new DiagnosisFilter(
                             "{ %s } | by(%s)".formatted(targets, SERVICE),
-                            Math.max(1, recent.startSeconds() - RECENT_SECONDS),
+                            Math.max(1, recent.startSeconds() - ReadBudget.LINK_SECONDS),
                             recent.endSeconds());
             for (TraceMatch trace : source.search(spans, some.size())) {
                 for (SpanSetMatch set : trace.spanSets()) {
@@ -129,7 +121,7 @@ final class LinkEdges {
                         service,
                         condition,
                         " | select(link:traceID, link:spanID)",
-                        TRACES_PER_SERVICE);
+                        ReadBudget.LINK_TRACES);
         Set<Link> links = new HashSet<>();
         for (TraceMatch trace : traces) {
             List<KeyValue> first = trace.spanSets().getFirst().spans().getFirst().attributes();
@@ -137,7 +129,14 @@ final class LinkEdges {
             links.add(new Link(traceId, KeyValues.text(first, "link:spanID")));
         }
         boolean hasBatches = false;
-        for (int i = 0; i < Math.min(traces.size(), hasBatches ? BATCHES_READ : TRACES_READ); i++) {
+        for (int i = 0;
+                i
+                        < Math.min(
+                                traces.size(),
+                                hasBatches
+                                        ? ReadBudget.WHOLE_BATCH_TRACES
+                                        : ReadBudget.WHOLE_LINK_TRACES);
+                i++) {
             List<Link> all = linksIn(source.trace(traces.get(i).traceId(), recent), service);
             hasBatches |= all.size() > 1;
             links.addAll(all);

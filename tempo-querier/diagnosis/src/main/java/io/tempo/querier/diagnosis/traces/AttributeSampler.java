@@ -44,12 +44,6 @@ public final class AttributeSampler {
 
     private static final int TRACES_PER_PAGE = 128;
 
-    /** A {@linkplain #stable stable} sample rounds its range to this fraction (1/n) or less. */
-    private static final int STEPS = 8;
-
-    /** It is used only if at least this share of its traces is in the exact range. */
-    private static final double MIN_INSIDE = 0.75;
-
     private final FilteredTraces population;
     private final DiagnosisSession session;
     private final SelectedTraces choice;
@@ -213,7 +207,8 @@ public final class AttributeSampler {
         // The plan has no sources beyond its margin.
         long step =
                 Math.min(
-                        Long.highestOneBit(population.filter().seconds() / STEPS),
+                        Long.highestOneBit(
+                                population.filter().seconds() / ReadBudget.STABLE_RANGE_DIVISOR),
                         exact.marginSeconds());
         if (isStable && step > 1 && isLarge(population)) {
             ReadWindow rounded =
@@ -227,9 +222,9 @@ public final class AttributeSampler {
                                     test,
                                     wanted,
                                     excluded,
-                                    limit + limit / STEPS));
+                                    limit + limit / ReadBudget.STABLE_RANGE_DIVISOR));
             Picked inside = insideRange(all);
-            if (inside.picks.size() >= MIN_INSIDE * all.picks.size()) {
+            if (inside.picks.size() >= ReadBudget.MIN_STABLE_SHARE * all.picks.size()) {
                 return inside;
             }
         }

@@ -2,6 +2,7 @@ package io.tempo.querier.diagnosis.traces;
 
 import io.tempo.core.model.HashRange;
 import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.List;
 
@@ -17,20 +18,14 @@ record HashPrefix(double share) {
 
     private static final double HASHES = HashRange.ALL.max() + 1.0;
 
-    /** The range of a block with fewer traces says little about where its partition ends. */
-    private static final int MIN_TRACES = 100;
-
-    /** A wider prefix saves too few blocks. */
-    private static final double MAX_SHARE = 0.75;
-
     /** Returns the shortest prefix of at least a share that ends where a block's range does. */
     static HashPrefix atLeast(double share, List<SourceSlice> sources) {
         return new HashPrefix(
                 sources.stream()
                         .flatMap(source -> source.stored().stream())
-                        .filter(block -> block.totalObjects() >= MIN_TRACES)
+                        .filter(block -> block.totalObjects() >= ReadBudget.MIN_PARTITION_TRACES)
                         .mapToDouble(block -> (double) (block.hashRange().max() + 1) / HASHES)
-                        .filter(end -> end >= share && end <= MAX_SHARE)
+                        .filter(end -> end >= share && end <= ReadBudget.MAX_PARTITION_SHARE)
                         .min()
                         .orElse(1));
     }
