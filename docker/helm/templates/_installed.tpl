@@ -3,9 +3,11 @@
 {{- $name := .Release.Name }}
 {{- $namespace := .Release.Namespace }}
 {{- $zones := dict }}
-{{- range $workload, $_ := .Values.components }}
-  {{- if hasPrefix "live-store" $workload }}
-    {{- $_ := set $zones $workload (lookup "apps/v1" "StatefulSet" $namespace (printf "%s-%s" $name $workload)) }}
+{{- /* All that run, since the new values may no longer name a zone. */}}
+{{- range dig "items" list (lookup "apps/v1" "StatefulSet" $namespace "") }}
+  {{- $labels := dig "spec" "selector" "matchLabels" dict . }}
+  {{- if and (eq (get $labels "app.kubernetes.io/instance") $name) (eq (get $labels "app.kubernetes.io/component") "live-store") }}
+    {{- $_ := set $zones (get $labels "workload") . }}
   {{- end }}
 {{- end }}
 {{- dict

@@ -31,7 +31,7 @@
   {{- $shrinking := list }}
   {{- range $zone, $workload := dig "zones" dict $installed }}
     {{- $pods := dig "spec" "replicas" 0 $workload | int }}
-    {{- $pod := mergeOverwrite (deepCopy $.Values.defaults) (get $.Values.components $zone) }}
+    {{- $pod := mergeOverwrite (deepCopy $.Values.defaults) (dig $zone (dict "replicas" 0 "autoscaled" false) $.Values.components) }}
     {{- if gt $pods 0 }}
       {{- $running = append $running $zone }}
       {{- if lt (ternary 1 $pod.replicas $pod.autoscaled | int) $pods }}

@@ -176,6 +176,8 @@ class HelmChartTest {
         assertThatThrownBy(() -> renderComponents(""))
                 .hasMessageContainingAll(
                         "all zones", "lower only components.live-store-zone-a.replicas");
+        assertThatThrownBy(() -> renderComponents("live-store-zone-b: null"))
+                .hasMessageContaining("removes live-stores from all zones");
         renderComponents("live-store-zone-b: {replicas: 2}");
         assertThat(objects.get("StatefulSet/t-live-store-zone-a").at("/spec/replicas").asInt())
                 .isOne();
