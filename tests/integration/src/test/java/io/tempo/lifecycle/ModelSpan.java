@@ -1,5 +1,8 @@
 package io.tempo.lifecycle;
 
+import com.google.common.collect.Comparators;
+
+import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -46,6 +49,9 @@ final class ModelSpan {
     Instant earliestArrival = Instant.MAX;
     Instant latestArrival = Instant.MAX;
 
+    /** How far the server's clock may have been ahead when it stored this span. */
+    Duration clockError = Duration.ZERO;
+
     /** How often it was stored. Only Tempo 2 has stored spans more than once. */
     int copies = 1;
 
@@ -74,6 +80,10 @@ final class ModelSpan {
         state = next;
         earliestArrival = time;
         latestArrival = time;
+    }
+
+    void addClockError(Duration error) {
+        clockError = Comparators.max(clockError, error);
     }
 
     @Override

@@ -130,7 +130,7 @@ final class Oracle {
         if (span.state == State.UNSENT || span.state == State.QUEUED) {
             return false;
         }
-        Instant expiry = span.latestArrival.plus(WINDOW).plus(retention);
+        Instant expiry = span.latestArrival.plus(span.clockError).plus(WINDOW).plus(retention);
         return Collections.max(List.of(expiry, disturbed.plus(delay)))
                 .plus(PASSES)
                 .isBefore(clock.instant());

@@ -104,7 +104,15 @@ final class RetentionEvents {
         model.pass(Duration.ofHours(2));
         Machine machine = model.deployment.processes("backend-scheduler").getFirst().machine();
         model.oracle.isMistaken = true;
-        machine.setClockError(Duration.ofDays(model.random.nextInt(5, 40)));
+        Duration error = Duration.ofDays(model.random.nextInt(5, 40));
+        machine.setClockError(error);
+        if (model.deployment.processes("distributor").getFirst().machine() == machine) {
+            // The Kafka receiver may store these now, in a block that ends that much later.
+            model.oracle
+                    .spans()
+                    .filter(span -> span.state == State.QUEUED)
+                    .forEach(span -> span.addClockError(error));
+        }
         if (model.random.nextBoolean()) {
             model.faults.restart(machine.name());
         }
