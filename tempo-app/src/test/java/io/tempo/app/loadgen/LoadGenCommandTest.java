@@ -10,6 +10,7 @@ import com.linecorp.armeria.server.Server;
 
 import io.tempo.app.process.TempoProcess;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.testing.FullSuite;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Both protocols, and boundary values of options. */
+@FullSuite
 final class LoadGenCommandTest {
 
     private final StringWriter out = new StringWriter();

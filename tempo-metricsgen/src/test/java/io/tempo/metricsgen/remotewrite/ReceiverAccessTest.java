@@ -15,6 +15,7 @@ import com.linecorp.armeria.server.Server;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.testing.Eventually;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.metricsgen.series.LabelMaker;
 import io.tempo.metricsgen.series.MetricType;
 import io.tempo.metricsgen.series.SampleSink;
@@ -47,6 +48,7 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /** Remote write with OAuth 2.0, with AWS signatures, and through a proxy. */
+@FullSuite
 class ReceiverAccessTest {
 
     @TempDir private Path folder;

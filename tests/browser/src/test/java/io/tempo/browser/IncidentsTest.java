@@ -70,6 +70,7 @@ class IncidentsTest {
     }
 
     @Test
+    @FullSuite
     void theErrorOfALongJobThatFailedOnceOpens(Browser browser) throws Exception {
         long end = Instant.now().minus(Duration.ofDays(1)).getEpochSecond();
         Shop shop = new Shop(1);
@@ -89,6 +90,7 @@ class IncidentsTest {
     }
 
     @Test
+    @FullSuite
     void anEndedIncidentSaysThatItsFaultHasReturned(Browser browser, @TempDir Path folder)
             throws Exception {
         long end = Instant.now().getEpochSecond();
@@ -110,6 +112,7 @@ class IncidentsTest {
     }
 
     @Test
+    @FullSuite
     void theTabLeadsToASlowdownWithItsChartAndTraces(Browser browser) {
         browser.open(lastHour);
         browser.click("nav a", "Incidents");
@@ -126,6 +129,7 @@ class IncidentsTest {
     }
 
     @Test
+    @FullSuite
     void changesOpenOnTheNewestIncident(Browser browser) {
         browser.open(lastHour + "&p=changes");
         browser.see(".selection option:checked", "More calls in cart");
@@ -185,6 +189,7 @@ class IncidentsTest {
     }
 
     @Test
+    @FullSuite
     void changesNameTheReleaseThatRepeatsAQuery(Browser browser) {
         browser.open(lastHour + "&p=explore");
         browser.see(".release text", "cart 2.5.0");
@@ -204,6 +209,7 @@ class IncidentsTest {
     }
 
     @Test
+    @FullSuite
     void theSlowestProductPagesAreThoseOfOneProduct(Browser browser) {
         browser.open(lastHour + "&q=http.route=/products/%7Bid%7D");
         browser.see("#query", "http.route");

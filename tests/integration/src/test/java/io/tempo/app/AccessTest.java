@@ -262,6 +262,7 @@ final class AccessTest {
     }
 
     @Test
+    @FullSuite
     void keysProtectMetricsAndTurnRedactionOff() throws Exception {
         int port =
                 startAll(auth + "\n  protect_metrics: true\nredaction_enabled: false").httpPort();
@@ -422,6 +423,7 @@ final class AccessTest {
     }
 
     @Test
+    @FullSuite
     void aClientOfMcpFindsTheIssuer() throws Exception {
         int port = startAll(auth).httpPort();
         String path = "/.well-known/oauth-protected-resource/api/mcp";

@@ -6,6 +6,7 @@ import io.tempo.app.process.TempoProcess;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.testing.FixedPorts;
+import io.tempo.core.testing.FullSuite;
 
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -20,6 +21,7 @@ import java.nio.file.Path;
 
 /** Keys of {@code server} and {@code internal_server} on a running process. */
 @Timeout(120)
+@FullSuite
 final class ListenerKeysTest {
 
     /** The preface of an HTTP/2 connection and empty settings. */

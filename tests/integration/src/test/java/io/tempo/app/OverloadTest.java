@@ -36,6 +36,7 @@ import java.util.concurrent.Future;
 
 /** More of everything than usual: the process answers or refuses, and goes on. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@FullSuite
 class OverloadTest {
 
     private static final String PROTOBUF = "application/x-protobuf";
@@ -100,7 +101,6 @@ class OverloadTest {
     }
 
     @Test
-    @FullSuite
     void aTraceOfAHundredThousandSpansIsFoundAndSearched() throws Exception {
         int spans = 100_000;
         int perRequest = 10_000;

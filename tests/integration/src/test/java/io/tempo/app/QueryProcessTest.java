@@ -2,6 +2,7 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.Golden;
 import io.tempo.integration.TestTempo;
 
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** {@code tempo query} against a whole process with the golden data. */
+@FullSuite
 class QueryProcessTest {
 
     @TempDir private static Path folder;

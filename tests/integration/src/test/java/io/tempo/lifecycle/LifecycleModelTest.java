@@ -43,6 +43,7 @@ class LifecycleModelTest {
     }
 
     @Test
+    @FullSuite
     void scenarioRepeatsFromItsText() throws IOException {
         Scenario scenario =
                 Scenario.parse(
@@ -103,6 +104,7 @@ class LifecycleModelTest {
     @ValueSource(
             strings = {
                 "MONOLITHIC,1,PRODUCE_BACKLOG,RUN_MINUTES:1,RESTART,CHECK_AT_REST",
+                "MONOLITHIC,880121,PRODUCE_BACKLOG:864,SET_CLOCK_AHEAD:517,PASS_UNTIL_ALL_HAS_EXPIRED",
                 "MONOLITHIC,1,OVERTAKE_RECEIVER,ADD_RECEIVER_PARTITION,CHECK_AT_REST",
                 "MONOLITHIC,1,STORE_TEMPO_2_BLOCKS:1,PASS_HOURS,CHECK_AT_REST",
                 "MONOLITHIC,1,STORE_TEMPO_2_BLOCKS:28,CHECK_AT_REST",

@@ -14,6 +14,7 @@ import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.CompactedBlock;
 import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.core.storage.blocks.TenantBlocks;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.MemoryObjectStore;
 
 import org.junit.jupiter.api.Test;
@@ -33,6 +34,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /** The groups of large blocks over time. The blocks have metas and catalog entries, but no data. */
+@FullSuite
 class GroupPlanningTest {
     private static final TenantId TENANT = new TenantId("tenant");
     private static final Duration HOUR = Duration.ofHours(1);

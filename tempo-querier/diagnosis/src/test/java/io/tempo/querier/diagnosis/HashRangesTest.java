@@ -88,6 +88,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /** Results do not depend on how traces are divided among Kafka partitions and their blocks. */
+@FullSuite
 final class HashRangesTest {
 
     private static final long SECOND = 1_000_000_000;
@@ -357,7 +358,6 @@ final class HashRangesTest {
     }
 
     @Test
-    @FullSuite
     void withSixteenPartitionsQueriersJoinEachRange() throws Exception {
         assertQueriersJoin(16);
     }
@@ -399,7 +399,6 @@ final class HashRangesTest {
     }
 
     @Test
-    @FullSuite
     void afterThePartitionsOrTheShardSizeHaveChanged() throws Exception {
         assertAnswers(store(spans, 4, section -> section < 1 ? 4 : section < 3 ? 16 : 8, 1));
         assertThat(jobs).anyMatch(job -> job.task() instanceof JoinTask);
@@ -534,7 +533,6 @@ final class HashRangesTest {
 
     /** There is memory for 16,384 fragments, and the hour has about twice as many. */
     @Test
-    @FullSuite
     void theFrontendHoldsTheSplitTracesOfOneRangeAtATime() throws Exception {
         SpanColumns many = traces(11_000);
         IndexKit kit = store(many, 40, _ -> 16, 2);

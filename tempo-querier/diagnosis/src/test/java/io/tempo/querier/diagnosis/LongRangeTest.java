@@ -55,6 +55,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /** The pages of the UI over two weeks with more blocks than they may ask. */
+@FullSuite
 class LongRangeTest {
     private static final long STEP = 7_200;
     private static final int OUTAGE_STEP = (int) ((OUTAGE - ALL.startSeconds()) / STEP);
@@ -120,7 +121,6 @@ class LongRangeTest {
     }
 
     @Test
-    @FullSuite
     void jobsAndReadsDoNotGrowWithTheNumberOfBlocks() throws Exception {
         LongRangeKit more = new LongRangeKit(448, 22_400);
         for (var page : pages().entrySet()) {
@@ -356,7 +356,6 @@ class LongRangeTest {
     }
 
     @Test
-    @FullSuite
     void ofLargeBlocksOnlySomeRowGroupsAreRead() throws Exception {
         LongRangeKit large = new LongRangeKit(56, 22_400, 20_000);
         assertThat(large.index.live).allMatch(block -> block.totalRecords() >= 3);
@@ -395,7 +394,6 @@ class LongRangeTest {
     }
 
     @Test
-    @FullSuite
     void missingAndDamagedDayFilesChangeNoResult() throws Exception {
         LongRangeKit own = new LongRangeKit(56, 2_000);
         List<Question<?>> pages =

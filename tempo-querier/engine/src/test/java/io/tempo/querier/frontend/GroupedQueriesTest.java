@@ -16,6 +16,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
@@ -51,6 +52,7 @@ import java.util.UUID;
 
 /** Queries over groups of blocks: their requests, and their results beside those of scans. */
 @Timeout(120)
+@FullSuite
 final class GroupedQueriesTest {
     /** As at 80,000 spans a second. */
     private static final long BLOCK_NANOS = 200 * SECOND;

@@ -9,6 +9,7 @@ import io.tempo.core.jobs.JobDone;
 import io.tempo.core.jobs.JobFailed;
 import io.tempo.core.jobs.JobFailureKind;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /** Partitions of the same live-stores share a job, which is split where that does not work. */
+@FullSuite
 final class SharedJobsTest extends LiveStoresFixture {
 
     private void sharedBy(TestLiveStore... of) throws Exception {

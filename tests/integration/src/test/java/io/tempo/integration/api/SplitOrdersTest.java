@@ -1,6 +1,7 @@
 package io.tempo.integration.api;
 
 import io.tempo.app.process.StartException;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.integration.SplitOrders;
 import io.tempo.integration.TempoClient;
 import io.tempo.integration.TestTempo;
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 
 /** {@link SplitOrders} without Kafka; {@code ClusterContract} has the separate components. */
+@FullSuite
 final class SplitOrdersTest {
 
     @TempDir private Path folder;

@@ -38,6 +38,7 @@ import java.util.function.Predicate;
 
 /** The targets of a distributed deployment, with a real broker and the configuration file. */
 @Timeout(600)
+@FullSuite
 final class TargetsTest {
 
     @TempDir private Path folder;
@@ -102,7 +103,6 @@ final class TargetsTest {
     }
 
     @Test
-    @FullSuite
     void componentsAreReadyOnceWhatTheyNeedIsThere() throws Exception {
         broker = KafkaBroker.away(Files.createDirectory(folder.resolve("kafka")));
         configure(broker.address());

@@ -15,6 +15,7 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Status;
 import io.tempo.app.Outcome;
 import io.tempo.app.demo.DemoShop;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.Golden;
 import io.tempo.integration.TempoClient;
 import io.tempo.integration.TestTempo;
@@ -37,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 
 /** The incidents of the demo shop, solved through the API, the command line and MCP. */
+@FullSuite
 class DiagnosisTest {
 
     private static final Instant NOW = Instant.now().truncatedTo(ChronoUnit.SECONDS);

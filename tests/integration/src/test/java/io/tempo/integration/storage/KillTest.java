@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.Random;
 
 /** A process that ends under load, in order or not, has lost nothing that it acknowledged. */
+@FullSuite
 class KillTest {
 
     private static final int THREADS = 4;
@@ -41,7 +42,6 @@ class KillTest {
     }
 
     @Test
-    @FullSuite
     void toldToStopItEndsInTimeAndLosesNothing() throws Exception {
         Load load = new Load(2);
         try (ChildTempo tempo = ChildTempo.start(folder);

@@ -12,6 +12,7 @@ import io.opentelemetry.proto.trace.v1.Status;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.recent.RecentPartitions;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.Ownerships;
 import io.tempo.livestore.SteppedLiveStore;
@@ -48,6 +49,7 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /** The diagnosis in microservices mode, where spans arrive between any two jobs of a query. */
+@FullSuite
 class RecentFactsTest implements RecentPartitions, JobRunner {
     private static final Instant NOW = FrontendKit.CLOCK.instant();
     private static final DiagnosisFilter RANGE =

@@ -7,6 +7,7 @@ import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.ObjectOutput;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.bucket.BucketStoreContract;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.S3Faults.Refusal;
 
 import org.junit.jupiter.api.BeforeAll;
@@ -20,6 +21,7 @@ import java.util.Optional;
 
 /** Against Azurite. */
 @Tag("slow")
+@FullSuite
 class AzureObjectStoreTest extends BucketStoreContract {
 
     @BeforeAll

@@ -21,6 +21,7 @@ import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.bucket.BucketStoreContract;
 import io.tempo.core.storage.lease.Lease;
 import io.tempo.core.storage.lease.SharedState;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.S3Faults;
 import io.tempo.core.testing.S3Faults.Fate;
 import io.tempo.core.testing.S3Faults.Refusal;
@@ -42,6 +43,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Against {@link GcsTestServer}. No test looks for default credentials. */
+@FullSuite
 class GcsObjectStoreTest extends BucketStoreContract {
 
     private final AtomicInteger tokens = new AtomicInteger();

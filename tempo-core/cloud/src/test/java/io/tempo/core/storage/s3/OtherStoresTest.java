@@ -10,6 +10,7 @@ import io.tempo.core.storage.PreconditionFailedException;
 import io.tempo.core.storage.UnsupportedConditionException;
 import io.tempo.core.storage.lease.Lease;
 import io.tempo.core.storage.lease.SharedState;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.S3Faults;
 import io.tempo.core.testing.S3Faults.Refusal;
 import io.tempo.core.testing.S3Faults.Request;
@@ -44,6 +45,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Servers whose requirements differ from Amazon's defaults. */
 @Tag("slow")
+@FullSuite
 class OtherStoresTest {
 
     @TempDir private Path directory;
