@@ -70,7 +70,10 @@ public final class AttributePlan {
         return new Report(shared, values, warnings.stream().distinct().toList());
     }
 
-    /** Returns what the calls of each of the first {@link Changes#EXAMINED} findings share. */
+    /**
+     * Returns what the calls of each of the first {@link ReadBudget#FINDINGS_WITH_ATTRIBUTES}
+     * findings share.
+     */
     static List<List<ErrorImpact.Field>> sharedBy(List<Calls> calls, FilteredTraces current)
             throws InterruptedException {
         List<List<ErrorImpact.Field>> shared =
