@@ -43,6 +43,13 @@ final class Duet implements Callable<Integer> {
 
     private static final int WARM_UP_ROUNDS = 2;
 
+    /**
+     * By default, G1 sizes the heap and starts marking by the length of its pauses. Two equal jars
+     * then differ by a sixth in memory, and by a third in the collector's time.
+     */
+    private static final List<String> REPEATABLE_HEAP =
+            List.of("-Xmn256m", "-XX:GCTimeRatio=1", "-XX:-G1UseAdaptiveIHOP");
+
     /** As in docs/performance.md. */
     private static final String NOISE =
             """
@@ -86,6 +93,13 @@ final class Duet implements Callable<Integer> {
             paramLabel = "OPTION",
             description = "for both jars, such as -Xmx1g")
     private List<String> jvmOptions = new ArrayList<>();
+
+    @Option(
+            names = "--adaptive-heap",
+            description =
+                    "lets the heaps follow the garbage collector's pauses, as in production; more"
+                            + " noise")
+    private boolean adaptiveHeap;
 
     @Mixin private ClusterOptions ports = new ClusterOptions();
 
@@ -159,6 +173,9 @@ final class Duet implements Callable<Integer> {
     private List<String> command(Path jar) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        // Otherwise a JVM would see only the half that it has at the moment.
+        command.add("-XX:ActiveProcessorCount=" + Runtime.getRuntime().availableProcessors());
+        command.addAll(adaptiveHeap ? List.of() : REPEATABLE_HEAP);
         command.addAll(jvmOptions);
         command.addAll(List.of("-jar", jar.toAbsolutePath().toString()));
         return command;
@@ -220,7 +237,7 @@ final class Duet implements Callable<Integer> {
 
     private void measure(String phase, Work work) throws IOException, InterruptedException {
         List<CostMeter> meters = both(DuetSide::startMeter);
-        try {
+        try (var _ = new ProcessorSwap(sides.getFirst().jvms(), sides.getLast().jvms())) {
             work.run();
             both(DuetSide::awaitIdle);
             List<PhaseCost> costs = both(side -> meters.get(sides.indexOf(side)).finish());

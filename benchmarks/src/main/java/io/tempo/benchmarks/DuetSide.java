@@ -266,6 +266,10 @@ final class DuetSide implements AutoCloseable {
         return this;
     }
 
+    List<ProcessHandle> jvms() {
+        return deployment.processes().values().stream().map(ProcessCost::jvm).toList();
+    }
+
     CostMeter startMeter() throws IOException, InterruptedException {
         return new CostMeter(deployment);
     }

@@ -37,9 +37,8 @@ final class ProcessCost {
 
     /** The running threads of one process. */
     static List<ThreadTime> threads(ProcessHandle process) {
-        String[] ids = new File("/proc/" + process.pid() + "/task").list();
         List<ThreadTime> threads = new ArrayList<>();
-        for (String id : ids == null ? new String[0] : ids) {
+        for (String id : threadIds(process)) {
             String stat = read(process, "task/" + id + "/stat");
             if (!stat.isEmpty()) {
                 String name = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
@@ -47,6 +46,11 @@ final class ProcessCost {
             }
         }
         return threads;
+    }
+
+    static List<String> threadIds(ProcessHandle process) {
+        String[] ids = new File("/proc/" + process.pid() + "/task").list();
+        return ids == null ? List.of() : List.of(ids);
     }
 
     /** The CPU time of one process, with that of its threads that have ended. */
