@@ -4,6 +4,8 @@ import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import com.google.common.util.concurrent.Uninterruptibles;
+
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
@@ -95,9 +97,10 @@ final class ProcessorSwap implements AutoCloseable {
         }
     }
 
-    /** Lets all processes use all processors again, shortly afterwards. */
+    /** Lets all processes use all processors again. */
     @Override
     public void close() {
         swapper.interrupt();
+        Uninterruptibles.joinUninterruptibly(swapper);
     }
 }

@@ -42,6 +42,7 @@ final class BlockFacts implements FactSource {
     private final JobResources job;
     private final long firstRow;
     private RowGroupFacts rows;
+    private TraceFacts storedErrors;
 
     BlockFacts(BlockReader block, int rowGroup, BlockIndexReader index, FactRun.Context context) {
         this.block = block;
@@ -81,7 +82,7 @@ final class BlockFacts implements FactSource {
     private RowGroupFacts rows() {
         if (rows == null) {
             rows = indexed().<RowGroupFacts>flatMap(this::stored).orElseGet(this::made);
-            job.beforeDecode(heldBytes());
+            job.beforeDecode(rowBytes());
             context.stats().add(rows.traces().size(), 0, 0);
         }
         return rows;
@@ -131,11 +132,15 @@ final class BlockFacts implements FactSource {
 
     private void releaseColumns() {
         job.end();
-        job.begin(MemoryCategory.SCAN, heldBytes());
+        job.begin(MemoryCategory.SCAN, rowBytes() + errorBytes());
     }
 
-    private long heldBytes() {
+    private long rowBytes() {
         return rows == null ? 0 : rows.memoryBytes() + rows.traces().decodedBytes();
+    }
+
+    private long errorBytes() {
+        return storedErrors == null ? 0 : storedErrors.memoryBytes() + storedErrors.decodedBytes();
     }
 
     @Override
@@ -145,15 +150,16 @@ final class BlockFacts implements FactSource {
 
     @Override
     public TraceFacts withErrors() {
-        TraceFacts stored =
-                indexed().isEmpty()
-                        ? null
-                        : cached(
-                                TraceFacts.class,
-                                TraceFacts.class,
-                                () -> read(0, FactsPart::withErrors),
-                                TraceFacts::memoryBytes);
-        return stored != null ? stored : traces().withErrors();
+        if (storedErrors == null && indexed().isPresent()) {
+            storedErrors =
+                    cached(
+                            TraceFacts.class,
+                            TraceFacts.class,
+                            () -> read(0, FactsPart::withErrors),
+                            TraceFacts::memoryBytes);
+            job.beforeDecode(errorBytes());
+        }
+        return storedErrors != null ? storedErrors : traces().withErrors();
     }
 
     @Override

@@ -44,6 +44,12 @@ public record ReadBudget(
      */
     static final int ROUNDS_AFTER_SCAN = 2;
 
+    /** The blocks that are scanned only because their rollups have too few exemplars. */
+    public static final int EXEMPLAR_BLOCKS = 4;
+
+    /** The blocks whose own index is read, one file each, for tag values that a day file lacks. */
+    public static final int TAG_VALUE_INDEXES = 500;
+
     // TraceQL with the hint scan_traces
 
     /** Of a request's 500 jobs, this leaves room for bursts, and to join and read the matches. */
@@ -80,7 +86,9 @@ public record ReadBudget(
     /** The errors of a longer block are not counted by second, which takes quadratic time. */
     public static final long MAX_SECONDS_BY_SECOND = 2 * 3600;
 
-    /** A request waits while Tempo 2's blocks are compared, so only the newest this large are. */
+    /**
+     * The total size of Tempo 2's blocks that are checked for duplicates, while a request waits.
+     */
     public static final long DUPLICATE_BYTES = 64 << 20;
 
     /** The same for their number, since each costs requests to the bucket however small it is. */
@@ -163,22 +171,25 @@ public record ReadBudget(
     /** The map of a long range starts no optional search after this many of its 500 jobs. */
     public static final int MAP_JOBS = 350;
 
+    /** The map reads this far before its range, to recognize a service that is down throughout. */
+    public static final long MAP_LOOK_BACK_SECONDS = 3600;
+
     /** Span links are not indexed, so the map follows only those of the range's last hours. */
     public static final long LINK_SECONDS = 6 * 3600;
 
     /** The services with the most links; each costs at least two searches. */
     public static final int LINK_SERVICES = 20;
 
-    /** Of each service, enough to show a sender of one message in twenty. */
+    /** The newest traces of each service, which mostly show a sender of one message in twenty. */
     public static final int LINK_TRACES = 50;
 
-    /** Each hundred of them costs a search. */
+    /** The links that are followed; each hundred costs a search. */
     public static final int LINKS_PER_SERVICE = 300;
 
     /** A search shows only a span's first link, so this many traces are also read by their ID. */
     public static final int WHOLE_LINK_TRACES = 3;
 
-    /** So many if one has several links, since a batch of messages may have several senders. */
+    /** Replaces that limit if a trace has several links, since a batch may have many senders. */
     public static final int WHOLE_BATCH_TRACES = 10;
 
     // Samples of traces
@@ -188,6 +199,9 @@ public record ReadBudget(
 
     /** Enough to test whether an error has become more frequent. */
     public static final int TRACES_PER_ERROR = 30;
+
+    /** The errors whose counts differ most; each adds traces to both samples of a comparison. */
+    public static final int CHANGED_ERRORS = 40;
 
     /** So that a rare root operation is compared too. */
     public static final int TRACES_PER_ROOT = 12;
@@ -212,21 +226,25 @@ public record ReadBudget(
     /** The spans of a trace whose attributes are compared; further ones are mostly repetitions. */
     public static final int ATTRIBUTE_SPANS_PER_TRACE = 50;
 
+    /** The attributes that are compared, since the search reads and returns each of them. */
+    public static final int ATTRIBUTE_FIELDS = 30;
+
+    /** The operations whose spans are compared; each adds a condition to the search. */
+    public static final int ATTRIBUTE_OPERATIONS = 50;
+
     /** Only the most important findings get attributes and a history, since each needs queries. */
     public static final int FINDINGS_WITH_ATTRIBUTES = 3;
 
-    /**
-     * For the slow or failed calls of a finding, which report only values that many of them have.
-     */
+    /** For a finding's slow or failed calls. Few suffice, since only frequent values are shown. */
     public static final int BAD_CALL_TRACES = 150;
 
     /** Up to this many calls of a trace, one search reads both the slow ones and the others. */
     public static final int CALLS_PER_TRACE = 10;
 
-    /** The operations around the findings whose values are listed; each costs a search per side. */
+    /** The operations around the findings whose values are listed; two share a query per side. */
     public static final int OPERATIONS_WITH_VALUES = 6;
 
-    /** For each of them, which shows a value of one call in a hundred about ten times. */
+    /** For their values, which shows a value of one call in a hundred about ten times. */
     public static final int VALUE_TRACES = 1000;
 
     /** Beyond {@link #sampleTraces}, few sampled traces share a page, so each costs more. */
@@ -235,7 +253,7 @@ public record ReadBudget(
     /** The hash range of a block with fewer traces says little about where its partition ends. */
     public static final int MIN_PARTITION_TRACES = 100;
 
-    /** Sampling only a share of the partitions saves too few blocks beyond this one. */
+    /** A sample that needs a larger share of the partitions uses all, since it would skip few. */
     public static final double MAX_PARTITION_SHARE = 0.75;
 
     /**
@@ -243,9 +261,7 @@ public record ReadBudget(
      */
     public static final int STABLE_RANGE_DIVISOR = 8;
 
-    /**
-     * With less of its sample inside the exact range, too little is left, and it is drawn again.
-     */
+    /** A sample of the rounded range is drawn again if less than this share is in the exact one. */
     public static final double MIN_STABLE_SHARE = 0.75;
 
     /**

@@ -9,6 +9,7 @@ import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.StratumSizes;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.Comparator;
 import java.util.List;
@@ -28,11 +29,6 @@ record ComparedSamples(
         CountedCalls counts) {
     /** What must be counted for both the current traces and the baseline. */
     static final List<Kind> KINDS = List.of(Kind.TRACE, Kind.REQUEST, Kind.ERROR);
-
-    /**
-     * The most errors that are deliberately included in both samples because their counts differ.
-     */
-    private static final int CHANGED_ERRORS = 40;
 
     /** Draws a sample of the current traces and one of the baseline traces. */
     static ComparedSamples of(FilteredTraces current, FilteredTraces baseline)
@@ -71,7 +67,7 @@ record ComparedSamples(
                 .sorted(
                         Comparator.comparingDouble((Long one) -> -scores.get(one))
                                 .thenComparing(one -> one))
-                .limit(CHANGED_ERRORS)
+                .limit(ReadBudget.CHANGED_ERRORS)
                 .collect(Collectors.toSet());
     }
 

@@ -19,7 +19,6 @@ import java.util.Objects;
  */
 final class DifferingAttributes {
 
-    private static final int FINDINGS = 3;
     private static final int MAX_FIELDS = 5;
 
     private DifferingAttributes() {}
@@ -31,7 +30,8 @@ final class DifferingAttributes {
         ExamplePaths paths = new ExamplePaths();
         var examples =
                 findings.stream().map(ChangeReport.Finding::example).filter(Objects::nonNull);
-        for (ChangeReport.Example example : examples.limit(FINDINGS).toList()) {
+        for (ChangeReport.Example example :
+                examples.limit(ReadBudget.FINDINGS_WITH_ATTRIBUTES).toList()) {
             TraceId trace = TraceId.fromHex(example.traceID());
             paths.add(sides.session().trace(trace, sides.current()), example.spanID());
         }

@@ -42,9 +42,6 @@ import java.util.stream.IntStream;
  */
 public final class ExamplePaths {
 
-    private static final int MAX_FIELDS = 30;
-    private static final int MAX_OPERATIONS = 50;
-
     private final Set<String> operations = new LinkedHashSet<>();
     private final Map<String, Field> fields = new LinkedHashMap<>();
 
@@ -129,7 +126,7 @@ public final class ExamplePaths {
             throws InterruptedException {
         String filter =
                 operations.stream()
-                        .limit(MAX_OPERATIONS)
+                        .limit(ReadBudget.ATTRIBUTE_OPERATIONS)
                         .collect(Collectors.joining(") || (", "{ (", ") }"));
         return traces.search(
                 time.everything().spans(filter, select()), ReadBudget.ATTRIBUTE_SPANS_PER_TRACE);
@@ -143,13 +140,13 @@ public final class ExamplePaths {
     }
 
     /**
-     * Returns up to {@link #MAX_FIELDS} of the collected attributes, ordered by {@link FieldRole}:
-     * tenants and users first.
+     * Returns up to {@link ReadBudget#ATTRIBUTE_FIELDS} of the collected attributes, ordered by
+     * {@link FieldRole}: tenants and users first.
      */
     public List<Field> fields() {
         return fields.values().stream()
                 .sorted(Comparator.comparing(Field::role))
-                .limit(MAX_FIELDS)
+                .limit(ReadBudget.ATTRIBUTE_FIELDS)
                 .toList();
     }
 }

@@ -11,6 +11,7 @@ import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.map.ServiceMap.Edge;
 import io.tempo.querier.diagnosis.map.ServiceMap.Node;
 import io.tempo.querier.facts.Count;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,12 +34,6 @@ final class CallEdges {
      * arrives, a call to a service looks like a call to an external server.
      */
     private static final long ARRIVING_SECONDS = 15;
-
-    /**
-     * How far before the range to look for answered calls, to identify a service that is down for
-     * the whole range.
-     */
-    private static final long LOOKBACK_SECONDS = 3600;
 
     private final MapSource source;
     private final DiagnosisFilter traces;
@@ -113,7 +108,7 @@ final class CallEdges {
      * range and, if the map has a filter, of all traces within the range.
      */
     private void lookBack() throws InterruptedException {
-        long start = Math.max(0, traces.startSeconds() - LOOKBACK_SECONDS);
+        long start = Math.max(0, traces.startSeconds() - ReadBudget.MAP_LOOK_BACK_SECONDS);
         long end = traces.equals(traces.everything()) ? traces.startSeconds() : traces.endSeconds();
         if (start < end) {
             callees.learn(source.usualCalls(DiagnosisFilter.of("", start, end)));

@@ -81,9 +81,7 @@ final class LinkEdges {
             MapSource source, DiagnosisFilter recent, String service, String condition)
             throws InterruptedException {
         Set<String> services = new TreeSet<>();
-        // Sort by hash before cutting to ReadBudget.LINKS_PER_SERVICE, so that the cut does not
-        // drop all links of one
-        // sender.
+        // Sort by hash, so that the limit does not drop all links of one sender.
         List<Link> links =
                 linksOf(source, recent, service, condition).stream()
                         .sorted(Comparator.comparingInt(link -> link.hashCode() * 0x9E3779B9))
@@ -128,17 +126,12 @@ final class LinkEdges {
             String traceId = KeyValues.text(first, "link:traceID");
             links.add(new Link(traceId, KeyValues.text(first, "link:spanID")));
         }
-        boolean hasBatches = false;
-        for (int i = 0;
-                i
-                        < Math.min(
-                                traces.size(),
-                                hasBatches
-                                        ? ReadBudget.WHOLE_BATCH_TRACES
-                                        : ReadBudget.WHOLE_LINK_TRACES);
-                i++) {
+        int limit = ReadBudget.WHOLE_LINK_TRACES;
+        for (int i = 0; i < Math.min(traces.size(), limit); i++) {
             List<Link> all = linksIn(source.trace(traces.get(i).traceId(), recent), service);
-            hasBatches |= all.size() > 1;
+            if (all.size() > 1) {
+                limit = ReadBudget.WHOLE_BATCH_TRACES;
+            }
             links.addAll(all);
         }
         return links;

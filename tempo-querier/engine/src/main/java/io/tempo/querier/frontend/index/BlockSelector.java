@@ -29,6 +29,7 @@ import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.Task;
+import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -46,12 +47,6 @@ import java.util.function.Supplier;
  * still need a scan. For the query's thread.
  */
 public final class BlockSelector {
-
-    /** At most this many blocks are scanned only because their rollups have too few exemplars. */
-    private static final int MAX_SCANS_FOR_EXEMPLARS = 4;
-
-    /** The most blocks whose own index is asked for the tag values that their day file lacks. */
-    private static final int MAX_OWN_INDEXES = 500;
 
     /** Each has a cache of its own, which is outside the memory pool. */
     private static final int LOCAL_INDEXES_AT_A_TIME = 32;
@@ -147,7 +142,7 @@ public final class BlockSelector {
         run(selection, selection.toAsk(), new IndexQuery.Rollups(task, false), series);
         if (query.get().withAnyExemplars().isPresent()) {
             List<BlockMeta> left = new ArrayList<>(selection.toAsk());
-            left.removeIf(spread(left, MAX_SCANS_FOR_EXEMPLARS)::contains);
+            left.removeIf(spread(left, ReadBudget.EXEMPLAR_BLOCKS)::contains);
             run(selection, left, new IndexQuery.Rollups(task, true), series);
         }
     }
@@ -168,7 +163,11 @@ public final class BlockSelector {
         run(selection, selection.toAsk(), collect, tags);
         List<BlockMeta> lacking = selection.toAsk(choice -> choice.hasLostTags);
         Set<BlockMeta> asked =
-                spread(lacking, task instanceof TagNamesTask ? Integer.MAX_VALUE : MAX_OWN_INDEXES);
+                spread(
+                        lacking,
+                        task instanceof TagNamesTask
+                                ? Integer.MAX_VALUE
+                                : ReadBudget.TAG_VALUE_INDEXES);
         asked.forEach(block -> selection.choice(block).usedOwnIndex = true);
         run(selection, lacking.stream().filter(asked::contains).toList(), collect, tags);
         run(selection, selection.toAsk(), new IndexQuery.OtherTags(task, known.get()), _ -> {});
