@@ -12,6 +12,7 @@ import io.tempo.querier.facts.scan.SelectedTraces;
 
 import java.io.IOException;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -76,10 +77,19 @@ public final class TraceCounts implements JoinResult {
         return hasConsumersWithoutRoot;
     }
 
-    /** Adds the result of a {@link CountTraces} job. */
+    /** Adds the result of a {@link CountTraces} job, which has the same steps or single seconds. */
     public void add(FactResult ofWholeTraces) {
+        CountSpec own = countTable.plan();
+        CountSpec counted = ofWholeTraces.countTable().plan();
         countTable.add(ofWholeTraces.countTable());
-        errors.add(ofWholeTraces.errors());
+        errors.add(
+                ofWholeTraces.errors(),
+                counted.equals(own)
+                        ? Expansion.NONE
+                        : new Expansion(
+                                1,
+                                Map.of(),
+                                step -> (int) own.stepOf(counted.startSecond() + step)));
         strata.add(ofWholeTraces.strata());
     }
 

@@ -23,8 +23,10 @@ import io.tempo.querier.job.Task;
 import io.tempo.querier.sources.Sources;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -73,7 +75,7 @@ public final class FactJobs {
         if (scopes.isEmpty()) {
             return;
         }
-        IdentityHashMap<FactQuery, FactTask> tasks = new IdentityHashMap<>();
+        Map<FactQuery, FactTask> tasks = new HashMap<>();
         List<PlannedJob> jobs = new ArrayList<>();
         for (SourceSlice one : scopes) {
             FactTask task =

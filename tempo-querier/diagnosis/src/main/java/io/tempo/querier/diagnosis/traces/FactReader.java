@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /**
  * Executes a {@link FactPlan}: it runs queries on the plan's row groups, and lists and joins their
@@ -77,28 +76,20 @@ public final class FactReader {
             List<SourceSlice> rowGroups,
             BiConsumer<SourceSlice, FactResult> results)
             throws InterruptedException {
-        session.facts().ask(bySource(query), rowGroups, results);
-    }
-
-    /**
-     * Runs a query on all row groups in its time range, but another on some of them.
-     *
-     * @param isInner tells the row groups that get {@code ofInner}
-     */
-    void ask(
-            FactQuery query,
-            Predicate<SourceSlice> isInner,
-            FactQuery ofInner,
-            boolean withNeighbours,
-            BiConsumer<SourceSlice, FactResult> results)
-            throws InterruptedException {
-        Function<SourceSlice, FactQuery> inner = bySource(ofInner);
-        Function<SourceSlice, FactQuery> outer = bySource(query);
+        Function<SourceSlice, FactQuery> exact = bySource(query);
+        List<SourceSlice> again = new ArrayList<>();
         session.facts()
                 .ask(
-                        source -> (isInner.test(source) ? inner : outer).apply(source),
-                        plan.rowGroups(query.window(), withNeighbours),
-                        results);
+                        source -> InnerBlocks.queryFor(source, exact.apply(source), plan),
+                        rowGroups,
+                        (source, result) -> {
+                            if (InnerBlocks.serves(result, query)) {
+                                results.accept(source, result);
+                            } else {
+                                again.add(source);
+                            }
+                        });
+        session.facts().ask(exact, again, results);
     }
 
     /** Each source gets only the split traces of its group. */
@@ -158,7 +149,7 @@ public final class FactReader {
                     shared(
                             new SharedKey(key(), plan.isSmall(), blocks),
                             OrphanListing.class,
-                            () -> OrphanListing.read(session, plan));
+                            () -> OrphanListing.read(session, this));
             session.keepJoin(listing.memoryBytes());
             if (listing.window().share() < plan.window().share()) {
                 session.planning().report(plan.withShare(listing.window().share()));

@@ -19,7 +19,6 @@ import io.tempo.querier.facts.CountRoutes;
 import io.tempo.querier.facts.CountSpans;
 import io.tempo.querier.facts.CountTraces;
 import io.tempo.querier.facts.ErrorCounts;
-import io.tempo.querier.facts.FactResult;
 import io.tempo.querier.facts.ListMatchingTraces;
 import io.tempo.querier.facts.ReportNumbers;
 import io.tempo.querier.facts.StratumSizes;
@@ -29,7 +28,6 @@ import io.tempo.querier.facts.join.FragmentJoin;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
-import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.plan.BlockSample;
 import io.tempo.querier.plan.Coverage;
 import io.tempo.querier.plan.FactPlan;
@@ -43,7 +41,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
@@ -279,45 +276,20 @@ public final class FilteredTraces {
     /** Adds the traces that lie in one source; {@code filter} is null unless it is to be tested. */
     private void countWhole(CountTraces query, SplitTraceFilter filter, TraceCounts all)
             throws InterruptedException {
-        BiConsumer<SourceSlice, FactResult> noted =
-                (_, answer) -> {
-                    if (filter != null) {
-                        filter.add(answer.list());
-                    }
-                    session.hold(all.memoryBytes());
-                };
-        BiConsumer<SourceSlice, FactResult> exact =
+        reader.ask(
+                query,
+                filter != null,
                 (source, answer) -> {
                     if (!readPlan().samplesBlocks()) {
                         all.add(answer);
                     } else if (readPlan().weightOf(source.id()) > 0) {
                         all.add(answer, readPlan().expansionOf(source.id(), spec));
                     }
-                    noted.accept(source, answer);
-                };
-        // The counts of sampled blocks are spread over other steps.
-        InnerBlocks inner = readPlan().samplesBlocks() ? null : InnerBlocks.of(query).orElse(null);
-        if (inner == null) {
-            reader.ask(query, filter != null, exact);
-            return;
-        }
-        List<SourceSlice> again = new ArrayList<>();
-        reader.ask(
-                query,
-                inner::has,
-                inner.query(),
-                filter != null,
-                (source, answer) -> {
-                    if (!inner.has(source)) {
-                        exact.accept(source, answer);
-                    } else if (inner.isInRange(answer)) {
-                        all.add(answer, inner.toSteps());
-                        noted.accept(source, answer);
-                    } else {
-                        again.add(source);
+                    if (filter != null) {
+                        filter.add(answer.list());
                     }
+                    session.hold(all.memoryBytes());
                 });
-        reader.ask(query, again, exact);
     }
 
     private void addSplit(JoinedSplitTraces joined, TraceCounts all) {

@@ -2,69 +2,82 @@ package io.tempo.querier.diagnosis.traces;
 
 import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.core.counts.CountSpec;
-import io.tempo.core.counts.Expansion;
 import io.tempo.querier.facts.CountTraces;
+import io.tempo.querier.facts.FactQuery;
 import io.tempo.querier.facts.FactResult;
+import io.tempo.querier.facts.ListOrphans;
+import io.tempo.querier.facts.ReadFragments;
+import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.plan.FactPlan;
 import io.tempo.querier.plan.ReadBudget;
 
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Counts the errors of the blocks that lie wholly inside a time range with a query that does not
- * name that range: for all times, by second. The result cache then serves a range that has moved,
- * whose steps begin at other seconds. Immutable.
- *
- * @param spec the range and the steps that are wanted
- * @param query takes the place of the query for that range
+ * Gives a block that lies wholly inside a time range a query that does not name that range, so that
+ * the result cache also serves a range that has moved.
  */
-record InnerBlocks(CountSpec spec, CountTraces query) {
+final class InnerBlocks {
     /** Steps are numbered by an int, so they begin at a multiple of this, about half a year. */
     private static final long EPOCH_SECONDS = 1 << 24;
 
-    /**
-     * Returns empty for other counts than those of errors, which are too large by second, and for a
-     * single step.
-     */
-    static Optional<InnerBlocks> of(CountTraces exact) {
+    private InnerBlocks() {}
+
+    /** Returns the query for a source; {@code exact} if the result depends on its range. */
+    static FactQuery queryFor(SourceSlice source, FactQuery exact, FactPlan plan) {
+        ReadWindow window = exact.window();
+        long start = window.startSecond();
+        long end = window.endSecond();
+        long margin = window.marginSeconds();
+        if (!source.isBlockWithin(start - margin, end + margin)) {
+            return exact;
+        }
+        boolean isInRange = source.isBlockWithin(start, end);
+        boolean isInMargin =
+                source.isBlockWithin(start - margin, start - 1)
+                        || source.isBlockWithin(end + 1, end + margin);
+        return switch (exact) {
+            case ReadFragments read ->
+                    new ReadFragments(
+                            window.ofAllTimes(), read.split(), read.withErrors(), read.parents());
+            // Roots are listed only in the range.
+            case ListOrphans list when !list.withRoots() || isInRange || isInMargin ->
+                    new ListOrphans(window.ofAllTimes(), list.withRoots() && isInRange);
+            // The counts of sampled blocks are spread over other steps.
+            case CountTraces count when isInRange && !plan.samplesBlocks() ->
+                    bySecond(count, source);
+            default -> exact;
+        };
+    }
+
+    /** The steps of a moved range begin at other seconds. Only errors are few enough for this. */
+    private static CountTraces bySecond(CountTraces exact, SourceSlice block) {
         CountSpec spec = exact.spec();
         long first = spec.startSecond() / EPOCH_SECONDS * EPOCH_SECONDS;
         long last = Math.min(CountSpec.MAX_SECOND, first + Integer.MAX_VALUE);
         if (!spec.kinds().equals(Set.of(Kind.ERROR))
                 || spec.steps() == 1
-                || spec.endSecond() >= last) {
-            return Optional.empty();
+                || spec.endSecond() >= last
+                || block.times().max() - block.times().min()
+                        > TimeUnit.SECONDS.toNanos(ReadBudget.MAX_SECONDS_BY_SECOND)) {
+            return exact;
         }
-        return Optional.of(
-                new InnerBlocks(
-                        spec,
-                        new CountTraces(
-                                exact.choice().in(exact.window().ofAllTimes()),
-                                new CountSpec(first, last, 1, spec.kinds()),
-                                exact.tests(),
-                                exact.withIds(),
-                                exact.withErrorDetails())));
+        return new CountTraces(
+                exact.choice().in(exact.window().ofAllTimes()),
+                new CountSpec(first, last, 1, spec.kinds()),
+                exact.tests(),
+                exact.withIds(),
+                exact.withErrorDetails());
     }
 
-    /** Returns whether a source is one of these blocks. */
-    boolean has(SourceSlice source) {
-        return source.isBlockWithin(spec.startSecond(), spec.endSecond())
-                && source.times().max() - source.times().min()
-                        <= TimeUnit.SECONDS.toNanos(ReadBudget.MAX_SECONDS_BY_SECOND);
-    }
-
-    /** Returns false if a block has errors outside the range, since a clock was ahead. */
-    boolean isInRange(FactResult result) {
-        long first = query.spec().startSecond();
-        return result.errors().areInSteps(step -> spec.covers(first + step));
-    }
-
-    /** Returns the expansion that moves the counts of a result into the wanted steps. */
-    Expansion toSteps() {
-        return new Expansion(
-                1, Map.of(), step -> (int) spec.stepOf(query.spec().startSecond() + step));
+    /** Returns false if a block has counted errors outside the range, since a clock was ahead. */
+    static boolean serves(FactResult result, FactQuery exact) {
+        CountSpec counted = result.countTable().plan();
+        return !(exact instanceof CountTraces count)
+                || counted.equals(count.spec())
+                || result.errors()
+                        .areInSteps(step -> count.spec().covers(counted.startSecond() + step));
     }
 }

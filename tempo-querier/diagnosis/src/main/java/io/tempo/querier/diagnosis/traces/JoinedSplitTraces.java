@@ -22,7 +22,6 @@ import io.tempo.querier.facts.join.FragmentJoin;
 import io.tempo.querier.facts.join.JoinedTrace;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
-import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
 import io.tempo.querier.frontend.DiagnosisQueries.Located;
 import io.tempo.querier.job.SourceSlice;
@@ -92,14 +91,8 @@ final class JoinedSplitTraces implements Cacheable {
             }
         } else if (!listing.orphans().traces().isEmpty()) {
             long[] bytes = {0};
-            ReadWindow window = listing.window();
             reader.ask(
-                    listing.orphans().fragmentsIn(window),
-                    source ->
-                            source.isBlockWithin(
-                                    window.startSecond() - window.marginSeconds(),
-                                    window.endSecond() + window.marginSeconds()),
-                    listing.orphans().fragmentsIn(window.ofAllTimes()),
+                    listing.orphans().fragmentsIn(listing.window()),
                     true,
                     (source, answer) -> {
                         fragments.add(sourceOf(source, answer.fragments()));

@@ -1,7 +1,6 @@
 package io.tempo.querier.diagnosis.traces;
 
 import io.tempo.core.index.file.Cacheable;
-import io.tempo.querier.facts.FactQuery;
 import io.tempo.querier.facts.FindSplitTraces;
 import io.tempo.querier.facts.JoinQuery;
 import io.tempo.querier.facts.ListOrphans;
@@ -20,7 +19,6 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * The spans of a {@link FactPlan} whose parent is not in the same source. They mark the traces that
@@ -42,7 +40,9 @@ final class OrphanListing implements Cacheable {
     }
 
     /** Lists the orphans, and again for a smaller share of the traces if they exceed the memory. */
-    static OrphanListing read(DiagnosisSession session, FactPlan plan) throws InterruptedException {
+    static OrphanListing read(DiagnosisSession session, FactReader reader)
+            throws InterruptedException {
+        FactPlan plan = reader.plan();
         if (plan.join() == JoinStrategy.Simple.NONE) {
             return new OrphanListing(plan.window(), OrphanSpans.of(List.of()), List.of());
         }
@@ -59,7 +59,7 @@ final class OrphanListing implements Cacheable {
             Attempt attempt =
                     plan.join() instanceof JoinGroups groups
                             ? listInQueriers(session, query, groups.divide(rowGroups), fitting)
-                            : listInFrontend(session, query, rowGroups, fitting);
+                            : listInFrontend(session, reader, query, rowGroups, fitting);
             if (attempt.listing.isPresent()) {
                 return attempt.listing.get();
             }
@@ -68,20 +68,23 @@ final class OrphanListing implements Cacheable {
     }
 
     private static Attempt listInFrontend(
-            DiagnosisSession session, ListOrphans query, List<SourceSlice> rowGroups, long fitting)
+            DiagnosisSession session,
+            FactReader reader,
+            ListOrphans query,
+            List<SourceSlice> rowGroups,
+            long fitting)
             throws InterruptedException {
         JoinQuery.Reducer<FindSplitTraces.Result> reducer =
                 new FindSplitTraces(query, fitting).begin();
         long[] bytes = {0};
         long[] failing = {0};
-        session.facts()
-                .ask(
-                        bySource(query),
-                        rowGroups,
-                        (_, result) -> {
-                            failing[0] += ListOrphans.countFailing(result.list());
-                            session.holdJoin(bytes[0] += reducer.add(0, 0, result));
-                        });
+        reader.ask(
+                query,
+                rowGroups,
+                (_, result) -> {
+                    failing[0] += ListOrphans.countFailing(result.list());
+                    session.holdJoin(bytes[0] += reducer.add(0, 0, result));
+                });
         FindSplitTraces.Result found = reducer.finish();
         long needed =
                 ReadBudget.BYTES_PER_ORPHAN * found.rows()
@@ -96,26 +99,6 @@ final class OrphanListing implements Cacheable {
                         .filter(_ -> excess <= 1)
                         .map(all -> new OrphanListing(query.window(), all, List.of())),
                 excess);
-    }
-
-    /** A block that no edge of the range or its margin cuts gets a query that serves any range. */
-    private static Function<SourceSlice, FactQuery> bySource(ListOrphans query) {
-        long start = query.window().startSecond();
-        long end = query.window().endSecond();
-        long margin = query.window().marginSeconds();
-        ListOrphans inRange = new ListOrphans(query.window().ofAllTimes(), query.withRoots());
-        ListOrphans inMargin = new ListOrphans(inRange.window(), false);
-        return source -> {
-            if (source.isBlockWithin(start, end)) {
-                return inRange;
-            }
-            return source.isBlockWithin(start - margin, start - 1)
-                            || source.isBlockWithin(end + 1, end + margin)
-                            || (!query.withRoots()
-                                    && source.isBlockWithin(start - margin, end + margin))
-                    ? inMargin
-                    : query;
-        };
     }
 
     /** Only Bloom filters and keys stay in the frontend, so more orphans fit in all. */
