@@ -9,6 +9,7 @@ import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
 
 import java.util.List;
+import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
 /**
@@ -34,49 +35,64 @@ public record OrphanSpans(
         int repeats) {
     /** Builds the Bloom filters from the result lists of all {@link ListOrphans} jobs. */
     public static OrphanSpans of(List<PackedColumns> lists) {
-        int all = 0;
-        int traces = 0;
-        int failing = 0;
         int random = 0;
         int repeats = 0;
         HashIndex tops = new HashIndex(0);
         for (PackedColumns list : lists) {
-            int previousErrors = -1;
-            long previous = 0;
             for (int row = 0; row < list.rows(); row++) {
                 int parent = list.getInt(ListOrphans.PARENT_ID, row);
                 int id = list.getInt(ListOrphans.ID, row);
                 if (parent == 0 || id != 0) {
                     int known = tops.size();
-                    repeats +=
-                            tops.add(keyOf(keyOf(list.get(ListOrphans.KEY, row), parent), ~id))
-                                            < known
-                                    ? 1
-                                    : 0;
-                }
-                all += parent == 0 ? 0 : 1;
-                // The orphans of a trace follow each other, but may come from several sources.
-                long key = list.get(ListOrphans.KEY, row);
-                int errors = list.getInt(ListOrphans.HAS_ERRORS, row);
-                if (parent != 0 && (key != previous || errors != previousErrors)) {
-                    previousErrors = errors;
-                    previous = key;
-                    traces++;
-                    failing += errors;
+                    long top = keyOf(keyOf(list.get(ListOrphans.KEY, row), parent), ~id);
+                    repeats += tops.add(top) < known ? 1 : 0;
                 }
                 random += list.getInt(ListOrphans.HAS_RANDOM_ID, row);
             }
         }
-        OrphanSpans orphans =
-                new OrphanSpans(
-                        new KeyBloomFilter(traces),
-                        new KeyBloomFilter(failing),
-                        new KeyBloomFilter(all),
-                        all,
-                        random,
-                        repeats);
-        lists.forEach(orphans::add);
-        return orphans;
+        // The same walk sizes the filters and fills them, so none that gets a key is empty.
+        int[] sizes = new int[3];
+        forEachKey(lists, _ -> sizes[0]++, _ -> sizes[1]++, _ -> sizes[2]++, _ -> {});
+        KeyBloomFilter traces = new KeyBloomFilter(sizes[0]);
+        KeyBloomFilter withErrors = new KeyBloomFilter(sizes[1]);
+        KeyBloomFilter parents = new KeyBloomFilter(sizes[2]);
+        forEachKey(lists, traces::add, withErrors::add, parents::add, parents::add);
+        return new OrphanSpans(traces, withErrors, parents, sizes[2], random, repeats);
+    }
+
+    /** Passes on the keys of each filter; a shared id always follows the key of a parent. */
+    private static void forEachKey(
+            List<PackedColumns> lists,
+            LongConsumer traces,
+            LongConsumer withErrors,
+            LongConsumer parents,
+            LongConsumer sharedIds) {
+        for (PackedColumns list : lists) {
+            int previousErrors = -1;
+            long previous = 0;
+            for (int row = 0; row < list.rows(); row++) {
+                int parent = list.getInt(ListOrphans.PARENT_ID, row);
+                if (parent == 0) {
+                    continue;
+                }
+                long key = list.get(ListOrphans.KEY, row);
+                int errors = list.getInt(ListOrphans.HAS_ERRORS, row);
+                // The orphans of a trace follow each other, but may come from several sources.
+                if (key != previous || errors != previousErrors) {
+                    previous = key;
+                    previousErrors = errors;
+                    traces.accept(key);
+                    if (errors != 0) {
+                        withErrors.accept(key);
+                    }
+                }
+                parents.accept(keyOf(key, parent));
+                int sharedId = list.getInt(ListOrphans.SHARED_ID, row);
+                if (sharedId != 0) {
+                    sharedIds.accept(keyOf(key, sharedId));
+                }
+            }
+        }
     }
 
     /**
@@ -173,23 +189,6 @@ public record OrphanSpans(
     public HashIndex narrow(HashIndex keys) {
         return HashIndex.of(
                 IntStream.range(0, keys.size()).mapToLong(keys::hash).filter(traces::mayHave));
-    }
-
-    private void add(PackedColumns list) {
-        for (int row = 0; row < list.rows(); row++) {
-            if (list.getInt(ListOrphans.PARENT_ID, row) == 0) {
-                continue;
-            }
-            long key = list.get(ListOrphans.KEY, row);
-            traces.add(key);
-            parents.add(keyOf(key, list.getInt(ListOrphans.PARENT_ID, row)));
-            if (list.getInt(ListOrphans.SHARED_ID, row) != 0) {
-                parents.add(keyOf(key, list.getInt(ListOrphans.SHARED_ID, row)));
-            }
-            if (list.getInt(ListOrphans.HAS_ERRORS, row) != 0) {
-                withErrors.add(key);
-            }
-        }
     }
 
     /**
