@@ -256,6 +256,9 @@ public record ReadBudget(
     /** In a large range, the traces of such a sample lie on at most this many pages of a column. */
     public static final int ATTRIBUTE_PAGES = 60;
 
+    /** An example trace is kept if it takes at most 1/n of the memory that its request has left. */
+    public static final int KEPT_EXAMPLE_DIVISOR = 32;
+
     // Joins of split traces
 
     /** A request may join the current range, the baseline, and once more to count calls. */

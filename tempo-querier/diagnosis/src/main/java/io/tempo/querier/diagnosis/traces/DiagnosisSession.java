@@ -18,6 +18,7 @@ import io.tempo.querier.frontend.FactJobs;
 import io.tempo.querier.frontend.MetricsAnswer;
 import io.tempo.querier.frontend.Planning;
 import io.tempo.querier.frontend.TraceQuery;
+import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SourceSlice;
@@ -48,11 +49,6 @@ public final class DiagnosisSession {
     private static final int SEARCHES_PER_REQUEST = 4;
 
     private static final long MAX_EXAMPLE_BYTES = 4 << 20;
-
-    /** An example up to this size is kept, since several findings of a request may need it. */
-    private static final long KEPT_EXAMPLE_BYTES = 64 << 10;
-
-    private static final int KEPT_EXAMPLES = 8;
 
     private static final long MIN_COUNT_BYTES = 256 << 10;
 
@@ -175,15 +171,17 @@ public final class DiagnosisSession {
     }
 
     /**
-     * Runs a part of the request, and then frees the memory of its counts for later parts. Its
-     * joins stay for reuse, unless they leave no room for another.
+     * Runs a part of the request, and then frees the memory of its counts and examples for later
+     * parts. Its joins stay for reuse, unless they leave no room for another.
      */
     public <T> T releasing(Part<T> part) throws InterruptedException {
         long held = heldBytes;
         long joined = joinBytes;
         Set<FactReader.Key> known = Set.copyOf(readers.keySet());
+        Set<TraceQuery> kept = Set.copyOf(examples.keySet());
         T result = part.run();
         heldBytes = held;
+        examples.keySet().retainAll(kept);
         if (joinBytes > queries.maxJoinBytes() / 2) {
             readers.keySet().retainAll(known);
             joinBytes = joined;
@@ -285,8 +283,10 @@ public final class DiagnosisSession {
         TracesData trace = examples.get(query);
         if (trace == null) {
             trace = queries.trace(query);
-            if (trace.getSerializedSize() <= KEPT_EXAMPLE_BYTES
-                    && examples.size() < KEPT_EXAMPLES) {
+            // Several findings may need it, and reading it again takes a page of every column.
+            long bytes = Answer.Spans.memoryBytes(trace.getSerializedSize());
+            if (bytes <= sampleBudget() / ReadBudget.KEPT_EXAMPLE_DIVISOR) {
+                keep(bytes);
                 examples.put(query, trace);
             }
         }
