@@ -69,12 +69,14 @@ public final class SearchExecutor implements TraceSearch {
     }
 
     @Override
-    public boolean readAhead(TraceTable table, SearchRequest request) {
+    public boolean readAhead(TraceTable table, SearchRequest request, int limit) {
         List<TableColumn> more = new ArrayList<>();
-        if (table.traceCount() <= FEW_TRACES) {
+        // If all traces fit in the result, as those of a sample do, no ranking saves their pages.
+        boolean areFew = table.traceCount() <= Math.max(FEW_TRACES, positionsFrom == 0 ? limit : 0);
+        if (areFew) {
             more.addAll(TableSearch.shownColumns(plan, details));
         }
-        if (table.traceCount() <= FEW_TRACES || plan.fieldsRead().isEmpty() && !plan.readsAllAttributes()) {
+        if (areFew || plan.fieldsRead().isEmpty() && !plan.readsAllAttributes()) {
             more.addAll(Candidates.TRACE_COLUMNS);
         }
         return SpanSelection.readAhead(table, plan, request, more);

@@ -24,9 +24,10 @@ public interface TraceSearch {
     /**
      * {@linkplain TraceTable#readAhead Reads ahead} what {@link #evaluate} needs to find matches.
      *
+     * @param limit the most traces of the result
      * @return false if the table is known to have none
      */
-    boolean readAhead(TraceTable table, SearchRequest request);
+    boolean readAhead(TraceTable table, SearchRequest request, int limit);
 
     /** Whether a table may have matches, by its statistics, dictionaries and bloom filters. */
     default boolean mayMatch(TraceTable table, SearchRequest request) {

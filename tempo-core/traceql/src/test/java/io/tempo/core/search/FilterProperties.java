@@ -86,7 +86,7 @@ class FilterProperties {
             }
             List<TraceMatch> expected = Searches.search(text, List.of(plain));
             TraceTable table = stored.table(0);
-            if (!search.readAhead(table, SearchRequest.EVERYTHING)) {
+            if (!search.readAhead(table, SearchRequest.EVERYTHING, 0)) {
                 assertThat(expected).as(text).isEmpty();
             }
             assertThat(Searches.search(text, List.of(table)))

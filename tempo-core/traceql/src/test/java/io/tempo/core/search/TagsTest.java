@@ -56,7 +56,7 @@ class TagsTest {
         assertThat(find(search)).isEqualTo(expected);
 
         TraceTable stored = storedIn(new MemoryBlock().inBucket());
-        assertThat(search.readAhead(stored, SearchRequest.EVERYTHING) ? find(search, stored) : "")
+        assertThat(search.readAhead(stored, SearchRequest.EVERYTHING, 0) ? find(search, stored) : "")
                 .isEqualTo(expected);
     }
 
@@ -66,13 +66,13 @@ class TagsTest {
         TraceTable stored = storedIn(block);
         // The value g1 is that of another key, so that no column of a result is read.
         TagSearch search = new TagSearch(Logfmt.parse("name=leaf onlyres=r str=g1"), 0, 0);
-        assertThat(search.readAhead(stored, SearchRequest.EVERYTHING)).isTrue();
+        assertThat(search.readAhead(stored, SearchRequest.EVERYTHING, 0)).isTrue();
         int reads = block.reads();
         assertThat(find(search, stored)).isEmpty();
         assertThat(block.reads()).isEqualTo(reads);
 
         TagSearch absent = new TagSearch(Map.of("absent", "x"), 0, 0);
-        assertThat(absent.readAhead(storedIn(block), SearchRequest.EVERYTHING)).isFalse();
+        assertThat(absent.readAhead(storedIn(block), SearchRequest.EVERYTHING, 0)).isFalse();
     }
 
     private static TraceTable storedIn(MemoryBlock block) throws IOException {

@@ -292,7 +292,7 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
 
             @Override
             public boolean readAhead(TraceTable table) {
-                return ranksHighEnough(table) && search.readAhead(table, request);
+                return ranksHighEnough(table) && search.readAhead(table, request, limits.traces());
             }
 
             @Override
