@@ -39,6 +39,8 @@ import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.facts.CountSplitTraces;
+import io.tempo.querier.facts.JoinCodec;
 import io.tempo.querier.facts.ListMatchingTraces;
 import io.tempo.querier.facts.ListOrphans;
 import io.tempo.querier.facts.ReadFragments;
@@ -467,6 +469,55 @@ final class HashRangesTest {
             assertThat(searches()).isEmpty();
             assertThat(moved).hasSizeBetween(140, 170);
         }
+    }
+
+    /** Returns the bytes of the queries in the jobs of a comparison, for each stored trace. */
+    private long queryBytesPerTrace(String filter, long tracesPerJoin) throws Exception {
+        ReadBudget budget = TestBudgets.of(1_000_000, 10_000, 0, tracesPerJoin);
+        DiagnosisFilter all = DiagnosisFilter.of(filter, START, START + SECONDS);
+        try (IndexKit.Server server = store(spans, 4, _ -> 6, 0).server()) {
+            jobs.clear();
+            server.frontend.diagnose(
+                    FrontendKit.query(),
+                    queries ->
+                            Changes.between(
+                                            new DiagnosisSession(
+                                                    queries, Instant.EPOCH, budget, false),
+                                            all.during(START + 1800, START + SECONDS),
+                                            all.during(START, START + 1799))
+                                    .report(true, false));
+        }
+        long bytes = 0;
+        for (Job job : jobs) {
+            if (job.task() instanceof FactTask task) {
+                bytes += task.message().getSerializedSize();
+            } else if (job.task() instanceof JoinTask task) {
+                bytes += JoinCodec.encode(task.query()).getSerializedSize();
+            }
+        }
+        return bytes / TRACES;
+    }
+
+    /** Most of these traces are split, as with a backlog. Undivided filters take 350 bytes. */
+    @Test
+    @FullSuite
+    void jobsGetOnlyTheSplitTracesOfTheirPartitionIfTheFrontendJoins() throws Exception {
+        assertThat(queryBytesPerTrace("", 100_000)).isLessThan(90);
+        assertThat(jobs).noneMatch(job -> job.task() instanceof JoinTask);
+    }
+
+    @Test
+    @FullSuite
+    void joinsGetOnlyTheSplitTracesThatPassTheFilter() throws Exception {
+        queryBytesPerTrace("{ span.n = 7 }", 300);
+
+        assertThat(jobs.stream().map(Job::task))
+                .filteredOn(task -> task instanceof JoinTask)
+                .extracting(task -> (Object) ((JoinTask) task).query())
+                .filteredOn(query -> query instanceof CountSplitTraces)
+                .extracting(query -> ((CountSplitTraces) query).ofSources())
+                .isNotEmpty()
+                .allMatch(read -> 10 * read.split().memoryBytes() < read.parents().memoryBytes());
     }
 
     /** Recent data has all partitions in one source, and must not outweigh the blocks. */

@@ -8,9 +8,11 @@ import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /**
  * Tells which traces may be stored in several blocks. Such a trace has an <em>orphan</em>: a span
@@ -121,7 +123,29 @@ public record OrphanSpans(
         return new ReadFragments(window, traces, withErrors, parents);
     }
 
-    /** Returns a query {@linkplain #ofGroups on all groups} for the group with these orphans. */
+    /**
+     * Returns the orphans for a join that needs only some traces, so that its job is smaller and
+     * reads fewer fragments. Their count is 0 if none of these traces is split.
+     */
+    public OrphanSpans among(HashIndex keys) {
+        HashIndex own = narrow(keys);
+        return new OrphanSpans(
+                filterOf(own, traces),
+                filterOf(own, withErrors),
+                parents,
+                own.size() == 0 ? 0 : count,
+                withRandomIds,
+                repeats);
+    }
+
+    private static KeyBloomFilter filterOf(HashIndex keys, KeyBloomFilter all) {
+        long[] some = keysIn(keys, all).toArray();
+        KeyBloomFilter filter = new KeyBloomFilter(some.length);
+        Arrays.stream(some).forEach(filter::add);
+        return filter;
+    }
+
+    /** Returns a query on all sources for the group with these orphans. */
     public FactQuery narrow(FactQuery query) {
         return switch (query) {
             case CountRoutes count -> new CountRoutes(narrow(count.choice()), count.stepSeconds());
@@ -145,12 +169,8 @@ public record OrphanSpans(
                             list.wanted(),
                             list.excluded(),
                             list.limit());
-            case FindSpansWithoutFacts _,
-                    ListOrphans _,
-                    ReadFragments _,
-                    SumStoredCounts _,
-                    FindSpanIds _ ->
-                    query;
+            case ReadFragments read -> fragmentsIn(read.window());
+            case FindSpansWithoutFacts _, ListOrphans _, SumStoredCounts _, FindSpanIds _ -> query;
         };
     }
 
@@ -187,8 +207,11 @@ public record OrphanSpans(
 
     /** Returns the keys of those traces that may be split in this group. */
     public HashIndex narrow(HashIndex keys) {
-        return HashIndex.of(
-                IntStream.range(0, keys.size()).mapToLong(keys::hash).filter(traces::mayHave));
+        return HashIndex.of(keysIn(keys, traces));
+    }
+
+    private static LongStream keysIn(HashIndex keys, KeyBloomFilter filter) {
+        return IntStream.range(0, keys.size()).mapToLong(keys::hash).filter(filter::mayHave);
     }
 
     /**

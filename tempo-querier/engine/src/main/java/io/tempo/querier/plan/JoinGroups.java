@@ -54,6 +54,11 @@ public record JoinGroups(int count, Map<SourceId, Integer> bySource) implements 
         return new JoinGroups(count, bySource);
     }
 
+    /** As {@link #of}, for stored blocks or their row groups. */
+    public static JoinStrategy ofBlocks(List<SourceSlice> blocks, int most) {
+        return of(blocks, block -> List.of(block.hashRange()), most);
+    }
+
     /** Unites the sources whose sorted intervals overlap, and returns the parent of each. */
     private static int[] connect(List<Interval> intervals, int sources) {
         int[] parents = IntStream.range(0, sources).toArray();

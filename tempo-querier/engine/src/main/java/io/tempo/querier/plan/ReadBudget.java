@@ -284,6 +284,6 @@ public record ReadBudget(
      */
     public static final int MAX_FRAGMENT_FILTERS = 3;
 
-    /** Every job gets the orphans in three Bloom filters, which must fit in one message. */
+    /** A job may get all orphans in three Bloom filters, which must fit in one message. */
     public static final long MAX_ORPHANS = 1_200_000;
 }

@@ -176,8 +176,7 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
         if (wanted < 2
                 || sources.stream().anyMatch(one -> one.source().isOfView())
                 || !statistics.features().contains(JobFeature.RANGE_JOINS)
-                || JoinGroups.of(blocks, block -> List.of(block.hashRange()), wanted)
-                        == IN_FRONTEND) {
+                || JoinGroups.ofBlocks(blocks, wanted) == IN_FRONTEND) {
             return IN_FRONTEND;
         }
         Map<SourceId, List<HashRange>> ofRecent = statistics.rangesOfRecent();

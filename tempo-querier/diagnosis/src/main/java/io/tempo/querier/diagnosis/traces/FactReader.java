@@ -76,7 +76,8 @@ public final class FactReader {
             List<SourceSlice> rowGroups,
             BiConsumer<SourceSlice, FactResult> results)
             throws InterruptedException {
-        Function<SourceSlice, FactQuery> exact = bySource(query);
+        Function<SourceSlice, FactQuery> exact =
+                listing == null ? _ -> query : listing.narrow(query);
         List<SourceSlice> again = new ArrayList<>();
         session.facts()
                 .ask(
@@ -90,16 +91,6 @@ public final class FactReader {
                             }
                         });
         session.facts().ask(exact, again, results);
-    }
-
-    /** Each source gets only the split traces of its group. */
-    private Function<SourceSlice, FactQuery> bySource(FactQuery query) {
-        if (listing != null && plan.join() instanceof JoinGroups groups) {
-            List<FactQuery> byGroup =
-                    listing.byGroup().stream().map(group -> group.narrow(query)).toList();
-            return source -> byGroup.get(groups.groupOf(source));
-        }
-        return _ -> query;
     }
 
     /** Returns whether queriers join the split traces, so that {@link #joined} has only a few. */

@@ -144,16 +144,23 @@ final class JoinedSplitTraces implements Cacheable {
         boolean[] isCut = {false};
         reader.<SelectSplitTraces.Result>join(
                 choice.window(),
-                orphans ->
-                        narrow(wanted, orphans)
-                                .map(
-                                        own ->
-                                                new SelectSplitTraces(
-                                                        orphans.fragmentsIn(choice.window()),
-                                                        orphans.selectionOfJoin(choice),
-                                                        held,
-                                                        own,
-                                                        limit)),
+                group -> {
+                    OrphanSpans orphans = selected(group, choice);
+                    SelectSplitTraces.Wanted own = wanted;
+                    if (wanted instanceof SelectSplitTraces.WithKeys(HashIndex keys)) {
+                        own = new SelectSplitTraces.WithKeys(group.narrow(keys));
+                        orphans = orphans.among(keys);
+                    }
+                    return orphans.count() == 0
+                            ? Optional.empty()
+                            : Optional.of(
+                                    new SelectSplitTraces(
+                                            orphans.fragmentsIn(choice.window()),
+                                            orphans.selectionOfJoin(choice),
+                                            held,
+                                            own,
+                                            limit));
+                },
                 (scopes, result) -> {
                     isCut[0] |= result.isCut();
                     result.bySource()
@@ -167,16 +174,8 @@ final class JoinedSplitTraces implements Cacheable {
         return isCut[0];
     }
 
-    /** Returns what is wanted of a group; empty if it cannot have such a trace. */
-    private static Optional<SelectSplitTraces.Wanted> narrow(
-            SelectSplitTraces.Wanted wanted, OrphanSpans group) {
-        if (wanted instanceof SelectSplitTraces.WithKeys(HashIndex keys)) {
-            HashIndex own = group.narrow(keys);
-            return own.size() == 0
-                    ? Optional.empty()
-                    : Optional.of(new SelectSplitTraces.WithKeys(own));
-        }
-        return group.count() == 0 ? Optional.empty() : Optional.of(wanted);
+    private static OrphanSpans selected(OrphanSpans group, SelectedTraces choice) {
+        return choice.filter().isEmpty() ? group : group.among(choice.selected());
     }
 
     /** Has queriers count the selected split traces that this set lacks, if there are any. */
@@ -193,16 +192,18 @@ final class JoinedSplitTraces implements Cacheable {
         HashIndex held = keys();
         reader.<TraceCounts>join(
                 choice.window(),
-                orphans ->
-                        orphans.count() == 0
-                                ? Optional.empty()
-                                : Optional.of(
-                                        new CountSplitTraces(
-                                                orphans.fragmentsIn(choice.window()),
-                                                orphans.selectionOfJoin(choice),
-                                                held,
-                                                spec,
-                                                withErrorDetails)),
+                group -> {
+                    OrphanSpans orphans = selected(group, choice);
+                    return orphans.count() == 0
+                            ? Optional.empty()
+                            : Optional.of(
+                                    new CountSplitTraces(
+                                            orphans.fragmentsIn(choice.window()),
+                                            orphans.selectionOfJoin(choice),
+                                            held,
+                                            spec,
+                                            withErrorDetails));
+                },
                 (_, result) -> counts.accept(result));
     }
 

@@ -1,8 +1,11 @@
 package io.tempo.querier.diagnosis.traces;
 
+import io.tempo.core.index.facts.PackedColumns;
 import io.tempo.core.index.file.Cacheable;
+import io.tempo.core.model.HashRange;
+import io.tempo.core.split.SourceId;
+import io.tempo.querier.facts.FactQuery;
 import io.tempo.querier.facts.FindSplitTraces;
-import io.tempo.querier.facts.JoinQuery;
 import io.tempo.querier.facts.ListOrphans;
 import io.tempo.querier.facts.OrphanSpans;
 import io.tempo.querier.facts.scan.ReadWindow;
@@ -17,8 +20,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * The spans of a {@link FactPlan} whose parent is not in the same source. They mark the traces that
@@ -30,10 +37,25 @@ final class OrphanListing implements Cacheable {
     private final OrphanSpans orphans;
     private final List<OrphanSpans> byGroup;
 
+    /** The group of each source that needs only the orphans of that group. */
+    private final Map<SourceId, Integer> groups;
+
     /** The listing if the orphans fit in memory, and their ratio to those that fit. */
     private record Attempt(Optional<OrphanListing> listing, double excess) {}
 
-    private OrphanListing(ReadWindow window, OrphanSpans orphans, List<OrphanSpans> byGroup) {
+    /** The result of one job. */
+    private record Listed(SourceSlice source, PackedColumns rows) {
+        boolean hasRange() {
+            return !source.hashRange().equals(HashRange.ALL);
+        }
+    }
+
+    private OrphanListing(
+            ReadWindow window,
+            OrphanSpans orphans,
+            List<OrphanSpans> byGroup,
+            Map<SourceId, Integer> groups) {
+        this.groups = groups;
         this.window = window;
         this.orphans = orphans;
         this.byGroup = byGroup;
@@ -44,7 +66,7 @@ final class OrphanListing implements Cacheable {
             throws InterruptedException {
         FactPlan plan = reader.plan();
         if (plan.join() == JoinStrategy.Simple.NONE) {
-            return new OrphanListing(plan.window(), OrphanSpans.of(List.of()), List.of());
+            return new OrphanListing(plan.window(), OrphanSpans.of(List.of()), List.of(), Map.of());
         }
         long fitting =
                 Math.min(
@@ -58,7 +80,7 @@ final class OrphanListing implements Cacheable {
             List<SourceSlice> rowGroups = plan.rowGroups(window, true);
             Attempt attempt =
                     plan.join() instanceof JoinGroups groups
-                            ? listInQueriers(session, query, groups.divide(rowGroups), fitting)
+                            ? listInQueriers(session, query, groups, rowGroups, fitting)
                             : listInFrontend(session, reader, query, rowGroups, fitting);
             if (attempt.listing.isPresent()) {
                 return attempt.listing.get();
@@ -74,40 +96,80 @@ final class OrphanListing implements Cacheable {
             List<SourceSlice> rowGroups,
             long fitting)
             throws InterruptedException {
-        JoinQuery.Reducer<FindSplitTraces.Result> reducer =
-                new FindSplitTraces(query, fitting).begin();
-        long[] bytes = {0};
+        List<Listed> lists = new ArrayList<>();
+        long[] rows = {0};
         long[] failing = {0};
         reader.ask(
                 query,
                 rowGroups,
-                (_, result) -> {
+                (source, result) -> {
                     failing[0] += ListOrphans.countFailing(result.list());
-                    session.holdJoin(bytes[0] += reducer.add(0, 0, result));
+                    rows[0] += result.list().rows();
+                    if (rows[0] <= fitting) {
+                        lists.add(new Listed(source, result.list()));
+                        session.holdJoin(FindSplitTraces.ROW_BYTES * rows[0]);
+                    }
                 });
-        FindSplitTraces.Result found = reducer.finish();
         long needed =
-                ReadBudget.BYTES_PER_ORPHAN * found.rows()
+                ReadBudget.BYTES_PER_ORPHAN * rows[0]
                         + ReadBudget.BYTES_PER_FAILING_ORPHAN * failing[0];
         double excess =
                 Math.max(
-                        (double) found.rows() / (double) fitting,
+                        (double) rows[0] / (double) fitting,
                         (double) (ReadBudget.JOINS_PER_REQUEST * needed)
                                 / (double) session.queries().maxJoinBytes());
         return new Attempt(
-                found.orphans()
-                        .filter(_ -> excess <= 1)
-                        .map(all -> new OrphanListing(query.window(), all, List.of())),
+                rows[0] <= fitting && excess <= 1
+                        ? Optional.of(divided(query.window(), lists, rows[0]))
+                        : Optional.empty(),
                 excess);
+    }
+
+    /**
+     * Divides the orphans by the hash ranges of blocks. Those of sources without a range, such as
+     * recent data, are in every group, so there are only as many groups as double their memory.
+     */
+    private static OrphanListing divided(ReadWindow window, List<Listed> lists, long rows) {
+        long shared =
+                lists.stream()
+                        .filter(one -> !one.hasRange())
+                        .mapToLong(one -> one.rows.rows())
+                        .sum();
+        JoinStrategy division =
+                JoinGroups.ofBlocks(
+                        lists.stream().filter(Listed::hasRange).map(Listed::source).toList(),
+                        (int) (rows / Math.max(1, shared)));
+        OrphanSpans all = orphansOf(lists, _ -> true);
+        if (!(division instanceof JoinGroups groups)) {
+            return new OrphanListing(window, all, List.of(), Map.of());
+        }
+        List<OrphanSpans> byGroup =
+                IntStream.range(0, groups.count())
+                        .mapToObj(
+                                group ->
+                                        orphansOf(
+                                                lists,
+                                                one ->
+                                                        !one.hasRange()
+                                                                || groups.groupOf(one.source)
+                                                                        == group))
+                        .toList();
+        return new OrphanListing(window, all, byGroup, groups.bySource());
+    }
+
+    private static OrphanSpans orphansOf(List<Listed> lists, Predicate<Listed> wanted) {
+        return OrphanSpans.of(lists.stream().filter(wanted).map(Listed::rows).toList());
     }
 
     /** Only Bloom filters and keys stay in the frontend, so more orphans fit in all. */
     private static Attempt listInQueriers(
             DiagnosisSession session,
             ListOrphans query,
-            List<List<SourceSlice>> groups,
+            JoinGroups plan,
+            List<SourceSlice> rowGroups,
             long fittingHere)
             throws InterruptedException {
+        List<List<SourceSlice>> groups = plan.divide(rowGroups);
         // A job's message also has the keys of the traces that pass the filter.
         long perGroup = Math.min(fittingHere, ReadBudget.MAX_ORPHANS / 2);
         long inAll =
@@ -144,7 +206,8 @@ final class OrphanListing implements Cacheable {
                                 new OrphanListing(
                                         query.window(),
                                         OrphanSpans.ofGroups(byGroup),
-                                        List.copyOf(byGroup)))
+                                        List.copyOf(byGroup),
+                                        plan.bySource()))
                         : Optional.empty(),
                 excess);
     }
@@ -158,7 +221,16 @@ final class OrphanListing implements Cacheable {
         return orphans;
     }
 
-    /** Returns the orphans of each of the {@link JoinGroups}; empty if the frontend joins. */
+    /** Returns a query for each source, with only the split traces that it can have. */
+    Function<SourceSlice, FactQuery> narrow(FactQuery query) {
+        List<FactQuery> narrowed = byGroup.stream().map(group -> group.narrow(query)).toList();
+        return source -> {
+            Integer group = groups.get(source.id());
+            return group == null ? query : narrowed.get(group);
+        };
+    }
+
+    /** Returns the orphans of each of the {@link JoinGroups}. */
     List<OrphanSpans> byGroup() {
         return byGroup;
     }
