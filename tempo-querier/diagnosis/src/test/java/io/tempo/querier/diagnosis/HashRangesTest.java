@@ -517,7 +517,7 @@ final class HashRangesTest {
                 .filteredOn(query -> query instanceof CountSplitTraces)
                 .extracting(query -> ((CountSplitTraces) query).ofSources())
                 .isNotEmpty()
-                .allMatch(read -> 10 * read.split().memoryBytes() < read.parents().memoryBytes());
+                .allMatch(read -> 5 * read.split().memoryBytes() < read.parents().memoryBytes());
     }
 
     /** Recent data has all partitions in one source, and must not outweigh the blocks. */

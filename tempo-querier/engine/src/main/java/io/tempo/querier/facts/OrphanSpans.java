@@ -35,6 +35,12 @@ public record OrphanSpans(
         int count,
         int withRandomIds,
         int repeats) {
+    /**
+     * A filter for some traces is sized for this many times their number. Its false positives are
+     * other traces than those of the whole filter, whose spans would be read from uncached pages.
+     */
+    private static final int SPARSENESS = 4;
+
     /** Builds the Bloom filters from the result lists of all {@link ListOrphans} jobs. */
     public static OrphanSpans of(List<PackedColumns> lists) {
         int random = 0;
@@ -140,7 +146,10 @@ public record OrphanSpans(
 
     private static KeyBloomFilter filterOf(HashIndex keys, KeyBloomFilter all) {
         long[] some = keysIn(keys, all).toArray();
-        KeyBloomFilter filter = new KeyBloomFilter(some.length);
+        KeyBloomFilter filter = new KeyBloomFilter(SPARSENESS * some.length);
+        if (filter.memoryBytes() >= all.memoryBytes()) {
+            return all;
+        }
         Arrays.stream(some).forEach(filter::add);
         return filter;
     }
