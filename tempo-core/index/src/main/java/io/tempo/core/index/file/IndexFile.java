@@ -123,10 +123,13 @@ public final class IndexFile implements Cacheable {
         if (length < 0 || length > IndexHead.MAX_PAGE_BYTES || offset < 0) {
             throw new DamagedIndexException(key, "its head cannot have " + length + " bytes");
         }
-        ByteBuffer bytes =
-                length <= trailerAt
-                        ? tail.slice(trailerAt - length, length)
-                        : read(key, reader, offset, length);
+        if (length > trailerAt) {
+            // The small pages that most queries need lie just before the head.
+            long start = Math.max(0, offset - tailBytes);
+            tail = read(key, reader, start, (int) (size - start));
+            trailerAt = tail.limit() - IndexHead.TRAILER_BYTES;
+        }
+        ByteBuffer bytes = tail.slice(trailerAt - length, length);
         if (IndexHead.checksum(bytes) != checksum) {
             throw new DamagedIndexException(key, "the checksum of its head is wrong");
         }

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.core.index.file.IndexFile.Member;
+import io.tempo.core.parquet.RangeReader;
 import io.tempo.core.testing.MemoryObjectStore;
 
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
@@ -72,6 +74,38 @@ final class IndexFileProperties {
         assertThat(file.members()).isEqualTo(members);
         assertThat(pages(file)).isEqualTo(pages);
         assertThat(file.pageCount("left out")).isZero();
+    }
+
+    @Example
+    void pagesNextToALongHeadAreReadWithIt() throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        IndexWriter writer = new IndexWriter(bytes, () -> false);
+        writer.rawPage("a.1", new byte[2 * IndexFile.TAIL_BYTES]);
+        writer.headPage("b.1", new byte[] {7});
+        for (int i = 0; i < 4000; i++) {
+            members.add(new Member(new UUID(1, i), 1L << 40, 7, 3 * i, 3));
+        }
+        writer.finish(members);
+        ByteBuffer content = ByteBuffer.wrap(bytes.toByteArray());
+        List<Integer> lengths = new ArrayList<>();
+        RangeReader reader =
+                new RangeReader() {
+                    @Override
+                    public long size() {
+                        return content.limit();
+                    }
+
+                    @Override
+                    public ByteBuffer read(long offset, int length) {
+                        lengths.add(length);
+                        return content.slice((int) offset, length);
+                    }
+                };
+
+        IndexFile file = IndexFile.open(KEY, reader, new IndexCache(1 << 20));
+
+        assertThat(file.page("b.1", 0).get()).isEqualTo((byte) 7);
+        assertThat(lengths).hasSize(2).allMatch(length -> length < content.limit());
     }
 
     @Property(tries = 200)
