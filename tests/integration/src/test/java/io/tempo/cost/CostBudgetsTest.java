@@ -34,13 +34,16 @@ class CostBudgetsTest {
                     .formatted(REWRITE);
 
     @Test
-    void costsAreWithinTheirBudgets(@TempDir Path first, @TempDir Path second) throws IOException {
+    void costsAreWithinTheirBudgets(@TempDir Path first, @TempDir Path second)
+            throws IOException, InterruptedException {
         Figures costs;
         // A simulation runs one thread at a time, so two of them halve the time.
         try (ChildJvm monolithic = Measurement.start(Plan.MONOLITHIC, first);
                 ChildJvm microservices = Measurement.start(Plan.MICROSERVICES, second)) {
+            Figures longRange = LongRangeIncidents.measure();
             costs = Measurement.await(monolithic, first);
             costs.values().putAll(Measurement.await(microservices, second).values());
+            costs.values().putAll(longRange.values());
         }
         if ("rewrite".equals(System.getProperty("budgets"))) {
             new Budgets(Figures.read(FILE)).rewritten(costs).write(FILE, HEADER);

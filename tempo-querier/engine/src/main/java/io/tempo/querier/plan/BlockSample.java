@@ -110,6 +110,11 @@ public final class BlockSample implements Coverage {
         return new Expansion(weightOf(source), byStep);
     }
 
+    /** Returns whether it leaves out any block. */
+    public boolean isPartial() {
+        return counted.size() < representedCount();
+    }
+
     /** Returns the number of sources that the sample represents. */
     public int representedCount() {
         return represented.values().stream().mapToInt(List::size).sum();

@@ -140,7 +140,7 @@ final class BlockSampler {
         // For each block, the sampled block that represents it; -1 until that is decided.
         int[] representatives = new int[blocks.size()];
         Arrays.setAll(representatives, block -> blocks.size() <= limit.blocks() ? block : -1);
-        if (blocks.size() > limit.blocks()) {
+        if (blocks.size() > limit.blocks() && !(ofErrors && drawNeeded(limit, representatives))) {
             drawFocus(limit, representatives);
             drawBursts(limit.blocks() / 2 - drawn(representatives).size(), representatives);
             int left = limit.blocks() - drawn(representatives).size();
@@ -171,6 +171,62 @@ final class BlockSampler {
                 .filter(block -> representatives[block] == block)
                 .boxed()
                 .toList();
+    }
+
+    /**
+     * Draws one block for each needed error and each time in which it occurs, since blocks of the
+     * same time differ only by chance. Returns false, and draws nothing, unless that makes a
+     * smaller sample. It favours blocks with errors, so the sums of all blocks must correct its
+     * counts. They cannot for an error that they count together with others.
+     */
+    private boolean drawNeeded(SampleLimit limit, int[] representatives) {
+        List<Integer> drawn = new ArrayList<>();
+        for (CountKey error : errorsByCount) {
+            boolean isNeeded = limit.needed().test(error);
+            if (error.error() == 0 || (isNeeded && error.message() == 0)) {
+                return false;
+            }
+            if (isNeeded) {
+                drawEachTime(errors.tracesWith(error), drawn, limit.blocks());
+            }
+        }
+        if (drawn.isEmpty() || drawn.size() >= limit.blocks()) {
+            return false;
+        }
+        Arrays.setAll(
+                representatives,
+                block ->
+                        drawn.contains(block)
+                                ? block
+                                : Collections.min(
+                                        drawn,
+                                        Comparator.comparingLong(
+                                                one ->
+                                                        Math.abs(
+                                                                positionOf(one)
+                                                                        - positionOf(block)))));
+        return true;
+    }
+
+    private void drawEachTime(double[] counts, List<Integer> drawn, int size) {
+        double[] left = counts.clone();
+        for (int block = highest(left);
+                left[block] > 0 && drawn.size() < size;
+                block = highest(left)) {
+            long second = positionOf(block);
+            if (drawn.stream()
+                    .noneMatch(
+                            one ->
+                                    counts[one] > 0
+                                            && times.bulkOf(blocks.get(one)).contains(second))) {
+                drawn.add(block);
+            }
+            left[block] = 0;
+        }
+    }
+
+    private long positionOf(int block) {
+        return times.positionOf(blocks.get(block));
     }
 
     private void drawFocus(SampleLimit limit, int[] representatives) {

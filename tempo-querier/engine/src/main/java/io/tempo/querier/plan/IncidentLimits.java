@@ -8,16 +8,21 @@ package io.tempo.querier.plan;
  */
 public record IncidentLimits(boolean isLong, boolean isLarge) {
 
-    /** Returns whether a further incident is described, after the earlier ones took these jobs. */
-    public boolean hasJobsLeft(int jobs) {
-        return jobs <= ReadBudget.INCIDENT_JOBS;
+    /**
+     * Returns whether a further incident is described.
+     *
+     * @param jobs those that the earlier ones took
+     * @param sampled the earlier incidents of errors that had more blocks than their sample
+     */
+    public boolean allowsMore(int jobs, int sampled) {
+        return jobs <= ReadBudget.INCIDENT_JOBS && sampled < ReadBudget.SAMPLED_ERROR_INCIDENTS;
     }
 
     /**
      * Returns the limit for the traces of an incident that lasted some seconds.
      *
      * @param incidents the number of all that are to be described
-     * @param jobs as for {@link #hasJobsLeft}
+     * @param jobs as for {@link #allowsMore}
      */
     public SampleLimit sampleOf(long seconds, int incidents, int jobs) {
         boolean isCostly =

@@ -137,7 +137,13 @@ public record ReadBudget(
      */
     static final int INCIDENT_JOBS = 260;
 
-    /** After this many of them, a large tenant's other incidents are described from samples. */
+    /**
+     * Nor after this many incidents of errors whose blocks were sampled, each of which costs about
+     * ten bucket requests per block. A {@link #SMALL_SAMPLE} for each would take all these jobs.
+     */
+    static final int SAMPLED_ERROR_INCIDENTS = 22;
+
+    /** After this many jobs, a large tenant's other incidents are described from samples. */
     static final int UNSAMPLED_INCIDENT_JOBS = 100;
 
     /** So is a longer incident, which alone would use up these jobs. */

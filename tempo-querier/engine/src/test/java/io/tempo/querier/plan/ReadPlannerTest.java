@@ -10,6 +10,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.cause.Outcome;
+import io.tempo.core.counts.CountKey;
+import io.tempo.core.counts.CountSpec;
+import io.tempo.core.counts.CountTable;
 import io.tempo.core.index.facts.ErrorsByBlock;
 import io.tempo.core.index.search.IndexPredicate;
 import io.tempo.core.model.HashRange;
@@ -54,11 +58,13 @@ final class ReadPlannerTest {
     private Set<JobFeature> features = JobFeature.ALL;
     private Predicate<SourceSlice> matching = _ -> true;
 
+    private final ErrorsByBlock storedErrors = new ErrorsByBlock(10);
+
     private interface Step<T> {
         T of(ReadPlanner planner) throws MissingStatistics;
     }
 
-    /** Plans for blocks that have no errors, and whose traces are spread evenly. */
+    /** Plans for blocks whose traces are spread evenly. */
     private <T> T plan(Step<T> step) {
         SourceTimes times = SourceTimes.NONE;
         Optional<Predicate<SourceSlice>> matches = Optional.empty();
@@ -85,11 +91,7 @@ final class ReadPlannerTest {
                                                                                     .blockId(),
                                                                     _ -> Optional.empty())));
                     case MissingStatistics.Errors need ->
-                            errors =
-                                    Optional.of(
-                                            Map.entry(
-                                                    need.blocks(),
-                                                    new ErrorsByBlock(need.blocks().size())));
+                            errors = Optional.of(Map.entry(need.blocks(), storedErrors));
                     case MissingStatistics.Matches _ -> matches = Optional.of(matching);
                     case MissingStatistics.RecentRanges _ -> ranges = Optional.of(Map.of());
                 }
@@ -239,6 +241,54 @@ final class ReadPlannerTest {
         assertThat(ofHour.sampleOf(300, 7, 101)).isEqualTo(ReadBudget.SMALL_SAMPLE);
         assertThat(ofHour.sampleOf(4 * 3600, 7, 0)).isEqualTo(ReadBudget.SMALL_SAMPLE);
         assertThat(ofDay.sampleOf(300, 6, 0)).isEqualTo(ReadBudget.SMALL_SAMPLE.withNeighbours());
+    }
+
+    @Test
+    void sampleOfNeededErrorsHasOneBlockForEachErrorAndTime() {
+        Predicate<CountKey> ofCart = error -> error.service().equals("cart");
+        // Five partitions have a block in each of two periods.
+        List<SourceSlice> all =
+                IntStream.range(0, 10)
+                        .mapToObj(i -> block(i / 5, 1_000_000, HashRange.part(1, 3, i % 5)))
+                        .toList();
+        addError(2, "cart", 1, 50);
+        addError(3, "cart", 1, 90);
+        addError(4, "cart", 2, 5);
+        addError(7, "cart", 1, 5);
+        addError(8, "stock", 1, 500);
+
+        assertThat(errorSample(all, ReadBudget.SMALL_SAMPLE.needing(ofCart)))
+                .containsExactlyInAnyOrder(all.get(3), all.get(4), all.get(7));
+        assertThat(errorSample(all, ReadBudget.SMALL_SAMPLE.needing(_ -> false))).hasSize(4);
+
+        // The sums cannot correct an error whose messages they count together.
+        addError(3, "cart", 0, 5);
+        assertThat(errorSample(all, ReadBudget.SMALL_SAMPLE.needing(ofCart))).hasSize(4);
+    }
+
+    private void addError(int block, String service, long message, int traces) {
+        CountTable sums = new CountTable(CountSpec.ofAllTimes());
+        long id = service.hashCode();
+        sums.tally(
+                        new CountKey(
+                                CountKey.Kind.ERROR,
+                                service,
+                                "GET",
+                                Outcome.FAILED,
+                                id,
+                                message,
+                                0,
+                                1))
+                .add(sums.plan(), START, 0, traces);
+        storedErrors.add(block, sums);
+    }
+
+    private List<SourceSlice> errorSample(List<SourceSlice> all, SampleLimit limit) {
+        FactRequest request = new FactRequest(over(2), Optional.empty(), false, limit);
+        return plan(planner -> planner.errors(planner.facts(all, request)))
+                .sample()
+                .orElseThrow()
+                .counted();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.tempo.querier.diagnosis.incident;
 
+import io.tempo.core.counts.CountKey;
 import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.querier.diagnosis.incident.series.Period;
 import io.tempo.querier.diagnosis.incident.series.Share;
@@ -37,6 +38,12 @@ record ErrorAnomaly(
     public boolean hasSubjectOf(Anomaly other) {
         return other instanceof ErrorAnomaly
                 && subject.ofAllRoutes().equals(other.subject().ofAllRoutes());
+    }
+
+    /** Returns whether an error of precomputed counts has this one's service and operation. */
+    boolean mayBeOf(CountKey error) {
+        return error.service().equals(subject.service())
+                && (subject.operation().isEmpty() || error.operation().equals(subject.operation()));
     }
 
     /** Returns whether the time before had enough requests to compare with. */

@@ -17,12 +17,14 @@ import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.ReportNumbers;
 import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.plan.BlockSample;
 import io.tempo.querier.plan.IncidentLimits;
 import io.tempo.querier.plan.ReadBudget;
 import io.tempo.querier.plan.SampleLimit;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -112,6 +114,9 @@ public final class Incidents {
 
     /** The jobs that had run before the first incident was described. */
     private int jobsOfDetection;
+
+    /** The incidents of errors so far that were counted in a sample of their blocks. */
+    private int sampled;
 
     /** Optional content of a report, which takes further queries. */
     public enum Detail {
@@ -480,7 +485,7 @@ public final class Incidents {
         Set<Detail> others = Sets.difference(details, Set.of(Detail.ATTRIBUTES));
         Map<RatedIncident, Optional<Incident>> described = new LinkedHashMap<>();
         for (RatedIncident one : chosen) {
-            if (!limits.hasJobsLeft(jobsOfDescribing())) {
+            if (!limits.allowsMore(jobsOfDescribing(), sampled)) {
                 break;
             }
             described.put(
@@ -500,16 +505,14 @@ public final class Incidents {
     }
 
     private SampleLimit limitOf(DetectedIncident detected, int incidents) {
-        Anomaly cause = detected.cause();
-        SeriesKey subject = cause.subject();
-        Predicate<CountKey> focus =
-                error ->
-                        cause instanceof ErrorAnomaly
-                                && error.service().equals(subject.service())
-                                && (subject.operation().isEmpty()
-                                        || error.operation().equals(subject.operation()));
         return limits.sampleOf(detected.end() - detected.start(), incidents, jobsOfDescribing())
-                .focusedOn(focus);
+                .focusedOn(errorsOf(List.of(detected.cause())));
+    }
+
+    private static Predicate<CountKey> errorsOf(Collection<Anomaly> anomalies) {
+        return error ->
+                anomalies.stream()
+                        .anyMatch(one -> one instanceof ErrorAnomaly own && own.mayBeOf(error));
     }
 
     private Optional<Incident> describe(RatedIncident rated, SampleLimit limit, Set<Detail> details)
@@ -521,7 +524,7 @@ public final class Incidents {
         Comparison times =
                 one.isFailing() ? null : ComparedTimes.of(one, detections, this::isTooLong);
         Optional<Incident> incident =
-                new IncidentDescriber(rated, populationOf(one, filter, limit), details)
+                new IncidentDescriber(rated, leastPopulationOf(one, limit), details)
                         .incident(times);
         if (incident.isEmpty() && silencing.contains(one)) {
             // A service that is down has no spans in the requests that fail because of it, so the
@@ -593,6 +596,23 @@ public final class Incidents {
         return page.isPresent()
                 ? page.get().during(start, time.endSeconds(), CountKey.Kind.ERROR)
                 : FilteredTraces.of(session, own, limit, time.seconds(), CountKey.Kind.ERROR);
+    }
+
+    /** As {@link #populationOf}, but errors are read from as few blocks as show them all. */
+    private FilteredTraces leastPopulationOf(DetectedIncident detected, SampleLimit limit)
+            throws InterruptedException {
+        if (!(detected.cause() instanceof ErrorAnomaly) || limit.neighbours() > 0) {
+            return populationOf(detected, filter, limit);
+        }
+        Predicate<CountKey> needed = errorsOf(detected.fault().anomalies());
+        FilteredTraces least = populationOf(detected, filter, limit.needing(needed));
+        if (!least.filter().isEverything()
+                || least.readPlan().sample().filter(BlockSample::isPartial).isEmpty()) {
+            return least;
+        }
+        sampled++;
+        // The errors for which a block was drawn may lie outside the incident's time.
+        return least.missesAny(needed) ? populationOf(detected, filter, limit) : least;
     }
 
     private ChangeReport compare(Comparison times, DetectedIncident detected, int incidents)

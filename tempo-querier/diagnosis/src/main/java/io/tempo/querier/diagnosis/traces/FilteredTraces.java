@@ -2,6 +2,7 @@ package io.tempo.querier.diagnosis.traces;
 
 import com.google.common.collect.Sets;
 
+import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
@@ -43,7 +44,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
@@ -75,7 +78,7 @@ public final class FilteredTraces {
     private boolean withErrorDetails = true;
     private TraceCounts counts;
     private FilteredTraces errorsOfAll;
-    private int missingErrors;
+    private Set<CountKey> missingErrors = Set.of();
     private CountTable operations;
 
     private FilteredTraces(
@@ -407,7 +410,9 @@ public final class FilteredTraces {
                                         session, selection, readErrors(), spec.of(Kind.ERROR), null)
                                 : this;
                 missingErrors =
-                        errorsOfAll.readPlan().samplesBlocks() ? errorsOfAll.calibrateErrors() : 0;
+                        errorsOfAll.readPlan().samplesBlocks()
+                                ? errorsOfAll.calibrateErrors()
+                                : Set.of();
             }
             return errorsOfAll;
         }
@@ -428,9 +433,9 @@ public final class FilteredTraces {
 
     /**
      * Scales the errors of a sample of blocks to the precomputed counts of all blocks, and returns
-     * the number of different errors that no sampled block has.
+     * the errors that no sampled block has.
      */
-    private int calibrateErrors() throws InterruptedException {
+    private Set<CountKey> calibrateErrors() throws InterruptedException {
         CountSpec ofErrors = spec.of(Kind.ERROR);
         CountTable inSample = new CountTable(ofErrors);
         session.facts()
@@ -443,7 +448,13 @@ public final class FilteredTraces {
                                         new Expansion(readPlan().weightOf(source.id()), Map.of())));
         CountTable inAll = sums(ofErrors);
         counts().errors().calibrate(inSample, inAll);
-        return Sets.difference(inAll.tallies().keySet(), inSample.tallies().keySet()).size();
+        return Set.copyOf(Sets.difference(inAll.tallies().keySet(), inSample.tallies().keySet()));
+    }
+
+    /** Returns whether the range has one of some errors that no sampled block has. */
+    public boolean missesAny(Predicate<CountKey> errors) throws InterruptedException {
+        ofErrors();
+        return missingErrors.stream().anyMatch(errors);
     }
 
     /**
@@ -642,10 +653,10 @@ public final class FilteredTraces {
                             + " in several blocks. The figures are estimates, and rare errors may"
                             + " be missing. Choose a shorter time to see all.");
         }
-        if (missingErrors > 0 && withErrorDetails) {
+        if (!missingErrors.isEmpty() && withErrorDetails) {
             warnings.add(
                     "No sampled block has %s, which the list leaves out. Choose a shorter time to see all."
-                            .formatted(ReportNumbers.count(missingErrors, "rare error")));
+                            .formatted(ReportNumbers.count(missingErrors.size(), "rare error")));
         }
         TraceCounts withErrors =
                 counts != null || errorsOfAll == null ? counts : errorsOfAll.counts;
