@@ -8,8 +8,11 @@ import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
 
+import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /**
  * Tells which traces may be stored in several blocks. Such a trace has an <em>orphan</em>: a span
@@ -32,51 +35,72 @@ public record OrphanSpans(
         int count,
         int withRandomIds,
         int repeats) {
+    /**
+     * A filter for some traces is sized for this many times their number. Its false positives are
+     * other traces than those of the whole filter, whose spans would be read from uncached pages.
+     */
+    private static final int SPARSENESS = 4;
+
     /** Builds the Bloom filters from the result lists of all {@link ListOrphans} jobs. */
     public static OrphanSpans of(List<PackedColumns> lists) {
-        int all = 0;
-        int traces = 0;
-        int failing = 0;
         int random = 0;
         int repeats = 0;
         HashIndex tops = new HashIndex(0);
         for (PackedColumns list : lists) {
-            int previousErrors = -1;
-            long previous = 0;
             for (int row = 0; row < list.rows(); row++) {
                 int parent = list.getInt(ListOrphans.PARENT_ID, row);
                 int id = list.getInt(ListOrphans.ID, row);
                 if (parent == 0 || id != 0) {
                     int known = tops.size();
-                    repeats +=
-                            tops.add(keyOf(keyOf(list.get(ListOrphans.KEY, row), parent), ~id))
-                                            < known
-                                    ? 1
-                                    : 0;
-                }
-                all += parent == 0 ? 0 : 1;
-                // The orphans of a trace follow each other, but may come from several sources.
-                long key = list.get(ListOrphans.KEY, row);
-                int errors = list.getInt(ListOrphans.HAS_ERRORS, row);
-                if (parent != 0 && (key != previous || errors != previousErrors)) {
-                    previousErrors = errors;
-                    previous = key;
-                    traces++;
-                    failing += errors;
+                    long top = keyOf(keyOf(list.get(ListOrphans.KEY, row), parent), ~id);
+                    repeats += tops.add(top) < known ? 1 : 0;
                 }
                 random += list.getInt(ListOrphans.HAS_RANDOM_ID, row);
             }
         }
-        OrphanSpans orphans =
-                new OrphanSpans(
-                        new KeyBloomFilter(traces),
-                        new KeyBloomFilter(failing),
-                        new KeyBloomFilter(all),
-                        all,
-                        random,
-                        repeats);
-        lists.forEach(orphans::add);
-        return orphans;
+        // The same walk sizes the filters and fills them, so none that gets a key is empty.
+        int[] sizes = new int[3];
+        forEachKey(lists, _ -> sizes[0]++, _ -> sizes[1]++, _ -> sizes[2]++, _ -> {});
+        KeyBloomFilter traces = new KeyBloomFilter(sizes[0]);
+        KeyBloomFilter withErrors = new KeyBloomFilter(sizes[1]);
+        KeyBloomFilter parents = new KeyBloomFilter(sizes[2]);
+        forEachKey(lists, traces::add, withErrors::add, parents::add, parents::add);
+        return new OrphanSpans(traces, withErrors, parents, sizes[2], random, repeats);
+    }
+
+    /** Passes on the keys of each filter; a shared id always follows the key of a parent. */
+    private static void forEachKey(
+            List<PackedColumns> lists,
+            LongConsumer traces,
+            LongConsumer withErrors,
+            LongConsumer parents,
+            LongConsumer sharedIds) {
+        for (PackedColumns list : lists) {
+            int previousErrors = -1;
+            long previous = 0;
+            for (int row = 0; row < list.rows(); row++) {
+                int parent = list.getInt(ListOrphans.PARENT_ID, row);
+                if (parent == 0) {
+                    continue;
+                }
+                long key = list.get(ListOrphans.KEY, row);
+                int errors = list.getInt(ListOrphans.HAS_ERRORS, row);
+                // The orphans of a trace follow each other, but may come from several sources.
+                if (key != previous || errors != previousErrors) {
+                    previous = key;
+                    previousErrors = errors;
+                    traces.accept(key);
+                    if (errors != 0) {
+                        withErrors.accept(key);
+                    }
+                }
+                parents.accept(keyOf(key, parent));
+                int sharedId = list.getInt(ListOrphans.SHARED_ID, row);
+                if (sharedId != 0) {
+                    sharedIds.accept(keyOf(key, sharedId));
+                }
+            }
+        }
     }
 
     /**
@@ -105,7 +129,32 @@ public record OrphanSpans(
         return new ReadFragments(window, traces, withErrors, parents);
     }
 
-    /** Returns a query {@linkplain #ofGroups on all groups} for the group with these orphans. */
+    /**
+     * Returns the orphans for a join that needs only some traces, so that its job is smaller and
+     * reads fewer fragments. Their count is 0 if none of these traces is split.
+     */
+    public OrphanSpans among(HashIndex keys) {
+        HashIndex own = narrow(keys);
+        return new OrphanSpans(
+                filterOf(own, traces),
+                filterOf(own, withErrors),
+                parents,
+                own.size() == 0 ? 0 : count,
+                withRandomIds,
+                repeats);
+    }
+
+    private static KeyBloomFilter filterOf(HashIndex keys, KeyBloomFilter all) {
+        long[] some = keysIn(keys, all).toArray();
+        KeyBloomFilter filter = new KeyBloomFilter(SPARSENESS * some.length);
+        if (filter.memoryBytes() >= all.memoryBytes()) {
+            return all;
+        }
+        Arrays.stream(some).forEach(filter::add);
+        return filter;
+    }
+
+    /** Returns a query on all sources for the group with these orphans. */
     public FactQuery narrow(FactQuery query) {
         return switch (query) {
             case CountRoutes count -> new CountRoutes(narrow(count.choice()), count.stepSeconds());
@@ -129,12 +178,8 @@ public record OrphanSpans(
                             list.wanted(),
                             list.excluded(),
                             list.limit());
-            case FindSpansWithoutFacts _,
-                    ListOrphans _,
-                    ReadFragments _,
-                    SumStoredCounts _,
-                    FindSpanIds _ ->
-                    query;
+            case ReadFragments read -> fragmentsIn(read.window());
+            case FindSpansWithoutFacts _, ListOrphans _, SumStoredCounts _, FindSpanIds _ -> query;
         };
     }
 
@@ -171,25 +216,11 @@ public record OrphanSpans(
 
     /** Returns the keys of those traces that may be split in this group. */
     public HashIndex narrow(HashIndex keys) {
-        return HashIndex.of(
-                IntStream.range(0, keys.size()).mapToLong(keys::hash).filter(traces::mayHave));
+        return HashIndex.of(keysIn(keys, traces));
     }
 
-    private void add(PackedColumns list) {
-        for (int row = 0; row < list.rows(); row++) {
-            if (list.getInt(ListOrphans.PARENT_ID, row) == 0) {
-                continue;
-            }
-            long key = list.get(ListOrphans.KEY, row);
-            traces.add(key);
-            parents.add(keyOf(key, list.getInt(ListOrphans.PARENT_ID, row)));
-            if (list.getInt(ListOrphans.SHARED_ID, row) != 0) {
-                parents.add(keyOf(key, list.getInt(ListOrphans.SHARED_ID, row)));
-            }
-            if (list.getInt(ListOrphans.HAS_ERRORS, row) != 0) {
-                withErrors.add(key);
-            }
-        }
+    private static LongStream keysIn(HashIndex keys, KeyBloomFilter filter) {
+        return IntStream.range(0, keys.size()).mapToLong(keys::hash).filter(filter::mayHave);
     }
 
     /**

@@ -145,7 +145,13 @@ public record ReadBudget(
      */
     static final int INCIDENT_JOBS = 260;
 
-    /** After this many of them, a large tenant's other incidents are described from samples. */
+    /**
+     * Nor after this many incidents of errors whose blocks were sampled, each of which costs about
+     * ten bucket requests per block. A {@link #SMALL_SAMPLE} for each would take all these jobs.
+     */
+    static final int SAMPLED_ERROR_INCIDENTS = 22;
+
+    /** After this many jobs, a large tenant's other incidents are described from samples. */
     static final int UNSAMPLED_INCIDENT_JOBS = 100;
 
     /** So is a longer incident, which alone would use up these jobs. */
@@ -272,6 +278,9 @@ public record ReadBudget(
     /** In a large range, the traces of such a sample lie on at most this many pages of a column. */
     public static final int ATTRIBUTE_PAGES = 60;
 
+    /** An example trace is kept if it takes at most 1/n of the memory that its request has left. */
+    public static final int KEPT_EXAMPLE_DIVISOR = 32;
+
     // Joins of split traces
 
     /** A request may join the current range, the baseline, and once more to count calls. */
@@ -297,6 +306,6 @@ public record ReadBudget(
      */
     public static final int MAX_FRAGMENT_FILTERS = 3;
 
-    /** Every job gets the orphans in three Bloom filters, which must fit in one message. */
+    /** A job may get all orphans in three Bloom filters, which must fit in one message. */
     public static final long MAX_ORPHANS = 1_200_000;
 }

@@ -2,6 +2,7 @@ package io.tempo.querier.diagnosis.traces;
 
 import com.google.common.collect.Sets;
 
+import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
@@ -19,7 +20,6 @@ import io.tempo.querier.facts.CountRoutes;
 import io.tempo.querier.facts.CountSpans;
 import io.tempo.querier.facts.CountTraces;
 import io.tempo.querier.facts.ErrorCounts;
-import io.tempo.querier.facts.FactResult;
 import io.tempo.querier.facts.ListMatchingTraces;
 import io.tempo.querier.facts.ReportNumbers;
 import io.tempo.querier.facts.StratumSizes;
@@ -29,7 +29,6 @@ import io.tempo.querier.facts.join.FragmentJoin;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
-import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.plan.BlockSample;
 import io.tempo.querier.plan.Coverage;
 import io.tempo.querier.plan.FactPlan;
@@ -43,7 +42,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BiConsumer;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
@@ -75,7 +75,7 @@ public final class FilteredTraces {
     private boolean withErrorDetails = true;
     private TraceCounts counts;
     private FilteredTraces errorsOfAll;
-    private int missingErrors;
+    private Set<CountKey> missingErrors = Set.of();
     private CountTable operations;
 
     private FilteredTraces(
@@ -279,45 +279,20 @@ public final class FilteredTraces {
     /** Adds the traces that lie in one source; {@code filter} is null unless it is to be tested. */
     private void countWhole(CountTraces query, SplitTraceFilter filter, TraceCounts all)
             throws InterruptedException {
-        BiConsumer<SourceSlice, FactResult> noted =
-                (_, answer) -> {
-                    if (filter != null) {
-                        filter.add(answer.list());
-                    }
-                    session.hold(all.memoryBytes());
-                };
-        BiConsumer<SourceSlice, FactResult> exact =
+        reader.ask(
+                query,
+                filter != null,
                 (source, answer) -> {
                     if (!readPlan().samplesBlocks()) {
                         all.add(answer);
                     } else if (readPlan().weightOf(source.id()) > 0) {
                         all.add(answer, readPlan().expansionOf(source.id(), spec));
                     }
-                    noted.accept(source, answer);
-                };
-        // The counts of sampled blocks are spread over other steps.
-        InnerBlocks inner = readPlan().samplesBlocks() ? null : InnerBlocks.of(query).orElse(null);
-        if (inner == null) {
-            reader.ask(query, filter != null, exact);
-            return;
-        }
-        List<SourceSlice> again = new ArrayList<>();
-        reader.ask(
-                query,
-                inner::has,
-                inner.query(),
-                filter != null,
-                (source, answer) -> {
-                    if (!inner.has(source)) {
-                        exact.accept(source, answer);
-                    } else if (inner.isInRange(answer)) {
-                        all.add(answer, inner.toSteps());
-                        noted.accept(source, answer);
-                    } else {
-                        again.add(source);
+                    if (filter != null) {
+                        filter.add(answer.list());
                     }
+                    session.hold(all.memoryBytes());
                 });
-        reader.ask(query, again, exact);
     }
 
     private void addSplit(JoinedSplitTraces joined, TraceCounts all) {
@@ -407,7 +382,9 @@ public final class FilteredTraces {
                                         session, selection, readErrors(), spec.of(Kind.ERROR), null)
                                 : this;
                 missingErrors =
-                        errorsOfAll.readPlan().samplesBlocks() ? errorsOfAll.calibrateErrors() : 0;
+                        errorsOfAll.readPlan().samplesBlocks()
+                                ? errorsOfAll.calibrateErrors()
+                                : Set.of();
             }
             return errorsOfAll;
         }
@@ -428,9 +405,9 @@ public final class FilteredTraces {
 
     /**
      * Scales the errors of a sample of blocks to the precomputed counts of all blocks, and returns
-     * the number of different errors that no sampled block has.
+     * the errors that no sampled block has.
      */
-    private int calibrateErrors() throws InterruptedException {
+    private Set<CountKey> calibrateErrors() throws InterruptedException {
         CountSpec ofErrors = spec.of(Kind.ERROR);
         CountTable inSample = new CountTable(ofErrors);
         session.facts()
@@ -443,7 +420,13 @@ public final class FilteredTraces {
                                         new Expansion(readPlan().weightOf(source.id()), Map.of())));
         CountTable inAll = sums(ofErrors);
         counts().errors().calibrate(inSample, inAll);
-        return Sets.difference(inAll.tallies().keySet(), inSample.tallies().keySet()).size();
+        return Set.copyOf(Sets.difference(inAll.tallies().keySet(), inSample.tallies().keySet()));
+    }
+
+    /** Returns whether the range has one of some errors that no sampled block has. */
+    public boolean missesAny(Predicate<CountKey> errors) throws InterruptedException {
+        ofErrors();
+        return missingErrors.stream().anyMatch(errors);
     }
 
     /**
@@ -642,10 +625,10 @@ public final class FilteredTraces {
                             + " in several blocks. The figures are estimates, and rare errors may"
                             + " be missing. Choose a shorter time to see all.");
         }
-        if (missingErrors > 0 && withErrorDetails) {
+        if (!missingErrors.isEmpty() && withErrorDetails) {
             warnings.add(
                     "No sampled block has %s, which the list leaves out. Choose a shorter time to see all."
-                            .formatted(ReportNumbers.count(missingErrors, "rare error")));
+                            .formatted(ReportNumbers.count(missingErrors.size(), "rare error")));
         }
         TraceCounts withErrors =
                 counts != null || errorsOfAll == null ? counts : errorsOfAll.counts;
