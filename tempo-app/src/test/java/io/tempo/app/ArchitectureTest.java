@@ -137,10 +137,10 @@ class ArchitectureTest {
         mayUse("querier.facts", "querier", "querier.facts..");
         mayUse("querier.job", "querier", "querier.facts..");
         mayUse("querier.index", "querier", "querier.job");
-        mayUse("querier.sources", "querier", "querier.job");
+        mayUse("querier.sources", "querier", "querier.job", "querier.plan");
         // The planner cannot run jobs, since it knows neither the frontend nor a querier.
-        mayUse("querier.plan", "querier", "querier.job", "querier.facts..", "querier.sources");
-        mayUse("querier.frontend.index", "querier", "querier.job");
+        mayUse("querier.plan", "querier", "querier.job", "querier.facts..");
+        mayUse("querier.frontend.index", "querier", "querier.job", "querier.plan");
         mayUse("querier.frontend.split", "querier", "querier.job", "querier.frontend.index");
         mayUse("querier.frontend", "querier", "querier.job", "querier.facts..", "querier.index", "querier.sources", "querier.plan", "querier.frontend..");
         mayUse("querier", "querier", "querier.job", "querier.index", "querier.facts..");
