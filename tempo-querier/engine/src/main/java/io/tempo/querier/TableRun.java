@@ -66,6 +66,9 @@ final class TableRun {
     private final Map<String, Integer> steps = new HashMap<>();
     private int tables;
 
+    /** Whether the current table is a row group that no index has narrowed. */
+    private boolean isFullScan;
+
     /** The traces that the visitor leaves out. */
     private TraceIds skipped;
 
@@ -183,6 +186,7 @@ final class TableRun {
     }
 
     private void visit(BlockReader block, int rowGroup, Stripes stripes, BlockIndexReader index) {
+        isFullScan = false;
         if (stripes.areFew()) {
             steps.merge("narrowed by the value index", 1, Integer::sum);
             scan(gate -> table(block, rowGroup, stripes, gate));
@@ -216,6 +220,7 @@ final class TableRun {
                     return Optional.of(gate -> table(block, index, copyFile, rows, gate));
                 }
                 case ScanPlanner.Scan _ -> {
+                    isFullScan = true;
                     return Optional.of(gate -> table(block, rowGroup, Stripes.ALL, gate));
                 }
             }
@@ -336,7 +341,9 @@ final class TableRun {
                 Opener narrowed = gate -> opener.open(gate).select(few.orElseThrow());
                 return divided(few.isEmpty() ? opener : narrowed, parts);
             }
-            if (!table.isRemote() || visitor.readAhead(table)) {
+            boolean isSelected = !isFullScan || few.isPresent();
+            if (!table.isRemote()
+                    || (isSelected ? visitor.readAheadSelected(table) : visitor.readAhead(table))) {
                 job.begin(MemoryCategory.SCAN, openBytes + bytes);
             }
             if (!subset.without().isEmpty() && visitor.mayGainFrom(table)) {

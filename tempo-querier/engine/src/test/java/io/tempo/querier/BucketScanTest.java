@@ -191,6 +191,16 @@ final class BucketScanTest {
     }
 
     @Test
+    void largeLimitReadsNoMoreOfARowGroupWithoutMatches() throws IOException {
+        String query = "{ duration > 1ms && duration < 1ms }";
+        Scan small = scan(FrontendKit.search(query, 1));
+        Scan large = scan(FrontendKit.search(query, 100_000));
+
+        assertThat(small.waits()).isPositive();
+        assertThat(large).isEqualTo(small);
+    }
+
+    @Test
     void someTracesNeedNoCacheForWhatWasReadAhead() throws IOException {
         MemoryBlock block = MemoryBlock.golden("vParquet5").inBucket();
         BlockMeta meta = BlockMetaJson.read(block.object("meta.json"), "meta.json");

@@ -69,10 +69,10 @@ public final class SearchExecutor implements TraceSearch {
     }
 
     @Override
-    public boolean readAhead(TraceTable table, SearchRequest request, int limit) {
+    public boolean readAhead(TraceTable table, SearchRequest request, int expected) {
         List<TableColumn> more = new ArrayList<>();
         // If all traces fit in the result, as those of a sample do, no ranking saves their pages.
-        boolean areFew = table.traceCount() <= Math.max(FEW_TRACES, positionsFrom == 0 ? limit : 0);
+        boolean areFew = table.traceCount() <= Math.max(FEW_TRACES, positionsFrom == 0 ? expected : 0);
         if (areFew) {
             more.addAll(TableSearch.shownColumns(plan, details));
         }

@@ -192,7 +192,7 @@ public final class TagSearch implements TraceSearch {
     }
 
     @Override
-    public boolean readAhead(TraceTable table, SearchRequest request, int limit) {
+    public boolean readAhead(TraceTable table, SearchRequest request, int expected) {
         List<TableColumn> columns = new ArrayList<>();
         for (List<QueryPlan> plans : List.of(anywhere, onOneResource)) {
             for (QueryPlan plan : plans) {

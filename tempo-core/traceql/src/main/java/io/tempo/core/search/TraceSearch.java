@@ -24,10 +24,10 @@ public interface TraceSearch {
     /**
      * {@linkplain TraceTable#readAhead Reads ahead} what {@link #evaluate} needs to find matches.
      *
-     * @param limit the most traces of the result
+     * @param expected how many matches the result can take; 0 unless most traces are likely to match
      * @return false if the table is known to have none
      */
-    boolean readAhead(TraceTable table, SearchRequest request, int limit);
+    boolean readAhead(TraceTable table, SearchRequest request, int expected);
 
     /** Whether a table may have matches, by its statistics, dictionaries and bloom filters. */
     default boolean mayMatch(TraceTable table, SearchRequest request) {

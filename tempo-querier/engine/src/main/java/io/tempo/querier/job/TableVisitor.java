@@ -16,6 +16,11 @@ public interface TableVisitor<A extends Answer> {
      */
     boolean readAhead(TraceTable table);
 
+    /** As {@link #readAhead}, for traces that were selected because they are likely to match. */
+    default boolean readAheadSelected(TraceTable table) {
+        return readAhead(table);
+    }
+
     /** Looks at a table; what was looked at is added to {@code stats}. */
     void visit(TraceTable table, SearchStats stats);
 
