@@ -21,8 +21,17 @@ import java.util.stream.Stream;
  */
 record ServerSetup(List<String> command, Path folder, ServerApi api) implements AutoCloseable {
 
-    /** The default of {@code live_store.flush_check_period}. */
-    private static final String SWEEP = "5s";
+    /** The live-store's {@code flush_check_period} and {@code max_block_duration}. */
+    private record Cuts(String sweep, String blockDuration) {
+        static final Cuts DEFAULT = new Cuts("5s", "30s");
+
+        /**
+         * Two servers would otherwise cut their blocks up to five seconds apart. They also build
+         * the facts of spans in memory after 45 seconds, and with the default duration a block is
+         * open for about that long. With this one, all but the last block always are.
+         */
+        static final Cuts REPEATABLE = new Cuts("250ms", "43s");
+    }
 
     private static final String LOCAL_STORAGE =
             """
@@ -41,7 +50,7 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
             int otlpPort,
             String processors,
             boolean isPatient,
-            String sweep) {
+            Cuts cuts) {
         return """
         multitenancy_enabled: true
         usage_report:
@@ -64,6 +73,7 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
           bind_port: 0
         live_store:
           flush_check_period: %s
+          max_block_duration: %s
           shutdown_marker_dir: markers
           ring:
             instance_addr: 127.0.0.1
@@ -85,7 +95,8 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
                         httpPort,
                         grpcPort,
                         otlpPort,
-                        sweep,
+                        cuts.sweep,
+                        cuts.blockDuration,
                         processors);
     }
 
@@ -101,13 +112,13 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
                 "span-metrics, service-graphs",
                 LOCAL_STORAGE,
                 true,
-                SWEEP,
+                Cuts.DEFAULT,
                 freePorts());
     }
 
     /** Likewise, without the metrics-generator. */
     static ServerSetup withoutGenerator(List<String> program, Path folder) throws IOException {
-        return create(program, folder, "", LOCAL_STORAGE, false, SWEEP, freePorts());
+        return create(program, folder, "", LOCAL_STORAGE, false, Cuts.DEFAULT, freePorts());
     }
 
     /**
@@ -125,7 +136,13 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
             List<String> program, Path folder, SlowBucket bucket, String more, boolean isPatient)
             throws IOException {
         return create(
-                program, folder, "", storage(bucket, "1m") + more, isPatient, SWEEP, freePorts());
+                program,
+                folder,
+                "",
+                storage(bucket, "1m") + more,
+                isPatient,
+                Cuts.DEFAULT,
+                freePorts());
     }
 
     /** Likewise, on given ports, with the default time limits, and with a poll every hour. */
@@ -133,12 +150,17 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
             List<String> program, Path folder, SlowBucket bucket, String more, ClusterOptions ports)
             throws IOException {
         return create(
-                program, folder, "", storage(bucket, "1h") + more, false, SWEEP, Ports.of(ports));
+                program,
+                folder,
+                "",
+                storage(bucket, "1h") + more,
+                false,
+                Cuts.DEFAULT,
+                Ports.of(ports));
     }
 
     /**
-     * Likewise, for equal work in two servers. They are patient, since they share the machine, and
-     * sweep often, since they would otherwise cut their blocks up to five seconds apart.
+     * Likewise, for equal work in two servers. They are patient, since they share the machine.
      *
      * @param poll the interval between listings of the bucket, such as {@code 30s}
      */
@@ -151,7 +173,13 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
             ClusterOptions ports)
             throws IOException {
         return create(
-                program, folder, "", storage(bucket, poll) + more, true, "250ms", Ports.of(ports));
+                program,
+                folder,
+                "",
+                storage(bucket, poll) + more,
+                true,
+                Cuts.REPEATABLE,
+                Ports.of(ports));
     }
 
     private static String storage(SlowBucket bucket, String poll) {
@@ -180,15 +208,14 @@ record ServerSetup(List<String> command, Path folder, ServerApi api) implements 
             String processors,
             String more,
             boolean isPatient,
-            String sweep,
+            Cuts cuts,
             Ports ports)
             throws IOException {
         Path yaml = Files.createDirectories(folder).resolve("tempo.yaml").toAbsolutePath();
         List<String> command = new ArrayList<>(absolute(program));
         command.add("-config.file=" + yaml);
         Files.writeString(
-                yaml,
-                yaml(ports.http, ports.grpc, ports.otlp, processors, isPatient, sweep) + more);
+                yaml, yaml(ports.http, ports.grpc, ports.otlp, processors, isPatient, cuts) + more);
         return new ServerSetup(command, folder, new ServerApi(uri(ports.http), uri(ports.otlp)));
     }
 
