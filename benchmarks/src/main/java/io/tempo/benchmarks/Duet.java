@@ -53,10 +53,8 @@ final class Duet implements Callable<Integer> {
     /** As in docs/performance.md. */
     private static final String NOISE =
             """
-            noise: with the same jar twice, the ratios differed from 1 by up to
-                                                  CPU time  allocation  resident memory
-              default size, idle machine                5%          5%              17%
-              smaller runs, saturated machine           9%          9%              45%
+            noise: with the same jar twice and default options, ratios differed from 1 by up to
+              2% in CPU time, allocation and mean memory, 3% in live heap, and 6% in peak memory
             """;
 
     @Parameters(index = "0", paramLabel = "OLD", description = "the jar to compare with")
