@@ -104,7 +104,7 @@ final class JoinedScan implements TraceBatches.Visitor {
         for (MatchingTraces filter : fragmentFilters) {
             traces = traces.whereAnyFragment(filter.columns(traces), filter::find);
         }
-        if (traces.traceCount() > 0 && (!traces.isRemote() || visitor.readAheadSelected(traces))) {
+        if (traces.traceCount() > 0 && (!traces.isRemote() || visitor.readAhead(traces, true))) {
             visitor.visit(traces, stats);
         } else {
             stats.add(0, 0, all.bytesRead());

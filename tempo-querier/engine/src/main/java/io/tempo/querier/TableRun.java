@@ -66,9 +66,6 @@ final class TableRun {
     private final Map<String, Integer> steps = new HashMap<>();
     private int tables;
 
-    /** Whether the current table is a row group that no index has narrowed. */
-    private boolean isFullScan;
-
     /** The traces that the visitor leaves out. */
     private TraceIds skipped;
 
@@ -108,6 +105,14 @@ final class TableRun {
     @FunctionalInterface
     interface Opener {
         TraceTable open(ReadThrottle gate) throws IOException;
+    }
+
+    /** Opens traces that no index has narrowed, so few of them are likely to match. */
+    private record FullScan(Opener rows) implements Opener {
+        @Override
+        public TraceTable open(ReadThrottle gate) throws IOException {
+            return rows.open(gate);
+        }
     }
 
     void visit(RecentPart part) {
@@ -186,7 +191,6 @@ final class TableRun {
     }
 
     private void visit(BlockReader block, int rowGroup, Stripes stripes, BlockIndexReader index) {
-        isFullScan = false;
         if (stripes.areFew()) {
             steps.merge("narrowed by the value index", 1, Integer::sum);
             scan(gate -> table(block, rowGroup, stripes, gate));
@@ -220,8 +224,7 @@ final class TableRun {
                     return Optional.of(gate -> table(block, index, copyFile, rows, gate));
                 }
                 case ScanPlanner.Scan _ -> {
-                    isFullScan = true;
-                    return Optional.of(gate -> table(block, rowGroup, Stripes.ALL, gate));
+                    return Optional.of(new FullScan(gate -> table(block, rowGroup, Stripes.ALL, gate)));
                 }
             }
         } catch (UncheckedIOException e) {
@@ -305,6 +308,7 @@ final class TableRun {
     private static List<Opener> divided(Opener whole, int parts) {
         return IntStream.range(0, parts)
                 .<Opener>mapToObj(part -> gate -> part(whole.open(gate), part, parts))
+                .map(part -> whole instanceof FullScan ? new FullScan(part) : part)
                 .toList();
     }
 
@@ -341,9 +345,8 @@ final class TableRun {
                 Opener narrowed = gate -> opener.open(gate).select(few.orElseThrow());
                 return divided(few.isEmpty() ? opener : narrowed, parts);
             }
-            boolean isSelected = !isFullScan || few.isPresent();
-            if (!table.isRemote()
-                    || (isSelected ? visitor.readAheadSelected(table) : visitor.readAhead(table))) {
+            boolean isSelected = few.isPresent() || !(opener instanceof FullScan);
+            if (!table.isRemote() || visitor.readAhead(table, isSelected)) {
                 job.begin(MemoryCategory.SCAN, openBytes + bytes);
             }
             if (!subset.without().isEmpty() && visitor.mayGainFrom(table)) {

@@ -77,7 +77,7 @@ final class BucketScanTest {
         TraceTable table = reader.table(0, waits);
         TableVisitor<?> visitor = task.begin(new PatientControl(), () -> TraceIds.NONE);
         if (table.isRemote()) {
-            visitor.readAhead(table);
+            visitor.readAhead(table, false);
         }
         int ahead = waits.count;
         visitor.visit(table, new SearchStats());

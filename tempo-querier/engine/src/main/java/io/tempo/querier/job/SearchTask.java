@@ -291,13 +291,9 @@ public final class SearchTask implements Task.OfTables<Answer.Traces> {
             }
 
             @Override
-            public boolean readAhead(TraceTable table) {
-                return ranksHighEnough(table) && search.readAhead(table, request, 0);
-            }
-
-            @Override
-            public boolean readAheadSelected(TraceTable table) {
-                return ranksHighEnough(table) && search.readAhead(table, request, limits.traces());
+            public boolean readAhead(TraceTable table, boolean isSelected) {
+                return ranksHighEnough(table)
+                        && search.readAhead(table, request, isSelected ? limits.traces() : 0);
             }
 
             @Override

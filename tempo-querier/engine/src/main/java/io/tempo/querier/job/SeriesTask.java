@@ -156,7 +156,7 @@ public boolean isOfSubset() { return subset < 1; }
             }
 
             @Override
-            public boolean readAhead(TraceTable table) {
+            public boolean readAhead(TraceTable table, boolean isSelected) {
                 return plan.readAhead(table);
             }
 

@@ -12,14 +12,10 @@ public interface TableVisitor<A extends Answer> {
     /**
      * {@linkplain TraceTable#readAhead Reads ahead} what {@link #visit} needs.
      *
+     * @param isSelected whether the traces were selected because they are likely to match
      * @return false if that will decode no column, mostly because the table has nothing to find
      */
-    boolean readAhead(TraceTable table);
-
-    /** As {@link #readAhead}, for traces that were selected because they are likely to match. */
-    default boolean readAheadSelected(TraceTable table) {
-        return readAhead(table);
-    }
+    boolean readAhead(TraceTable table, boolean isSelected);
 
     /** Looks at a table; what was looked at is added to {@code stats}. */
     void visit(TraceTable table, SearchStats stats);

@@ -56,7 +56,7 @@ public record TagNamesTask(
         SearchRequest request = new SearchRequest(startNanos, endNanos, 0, control::isCancelled);
         return new TableVisitor<>() {
             @Override
-            public boolean readAhead(TraceTable table) {
+            public boolean readAhead(TraceTable table, boolean isSelected) {
                 return names.readAhead(table, request);
             }
 

@@ -67,7 +67,7 @@ public record TagValuesTask(
         SearchRequest request = new SearchRequest(startNanos, endNanos, 0, control::isCancelled);
         return new TableVisitor<>() {
             @Override
-            public boolean readAhead(TraceTable table) {
+            public boolean readAhead(TraceTable table, boolean isSelected) {
                 return values.readAhead(table, request);
             }
 

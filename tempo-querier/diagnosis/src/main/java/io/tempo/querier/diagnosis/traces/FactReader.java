@@ -21,7 +21,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /**
  * Executes a {@link FactPlan}: it runs queries on the plan's row groups, and lists and joins their
@@ -124,6 +126,27 @@ public final class FactReader {
             }
         }
         session.facts().join(joins);
+    }
+
+    /**
+     * As {@link #join}, for some of the split traces. A group without any needs no job.
+     *
+     * @param selection gives the wanted orphans of a group
+     * @param queries gives the query of a group from all its orphans and the wanted ones
+     */
+    <R extends JoinResult> void joinSelected(
+            ReadWindow window,
+            UnaryOperator<OrphanSpans> selection,
+            BiFunction<OrphanSpans, OrphanSpans, JoinQuery<R>> queries,
+            BiConsumer<List<SourceSlice>, R> results)
+            throws InterruptedException {
+        join(
+                window,
+                group ->
+                        Optional.of(selection.apply(group))
+                                .filter(wanted -> wanted.count() > 0)
+                                .map(wanted -> queries.apply(group, wanted)),
+                results);
     }
 
     /**

@@ -33,7 +33,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -142,25 +141,21 @@ final class JoinedSplitTraces implements Cacheable {
             throws InterruptedException {
         HashIndex held = keys();
         boolean[] isCut = {false};
-        reader.<SelectSplitTraces.Result>join(
+        reader.<SelectSplitTraces.Result>joinSelected(
                 choice.window(),
-                group -> {
-                    OrphanSpans orphans = selected(group, choice);
-                    SelectSplitTraces.Wanted own = wanted;
-                    if (wanted instanceof SelectSplitTraces.WithKeys(HashIndex keys)) {
-                        own = new SelectSplitTraces.WithKeys(group.narrow(keys));
-                        orphans = orphans.among(keys);
-                    }
-                    return orphans.count() == 0
-                            ? Optional.empty()
-                            : Optional.of(
-                                    new SelectSplitTraces(
-                                            orphans.fragmentsIn(choice.window()),
-                                            orphans.selectionOfJoin(choice),
-                                            held,
-                                            own,
-                                            limit));
-                },
+                group ->
+                        wanted instanceof SelectSplitTraces.WithKeys(HashIndex keys)
+                                ? selected(group, choice).among(keys)
+                                : selected(group, choice),
+                (group, orphans) ->
+                        new SelectSplitTraces(
+                                orphans.fragmentsIn(choice.window()),
+                                orphans.selectionOfJoin(choice),
+                                held,
+                                wanted instanceof SelectSplitTraces.WithKeys(HashIndex keys)
+                                        ? new SelectSplitTraces.WithKeys(group.narrow(keys))
+                                        : wanted,
+                                limit),
                 (scopes, result) -> {
                     isCut[0] |= result.isCut();
                     result.bySource()
@@ -190,20 +185,16 @@ final class JoinedSplitTraces implements Cacheable {
             return;
         }
         HashIndex held = keys();
-        reader.<TraceCounts>join(
+        reader.<TraceCounts>joinSelected(
                 choice.window(),
-                group -> {
-                    OrphanSpans orphans = selected(group, choice);
-                    return orphans.count() == 0
-                            ? Optional.empty()
-                            : Optional.of(
-                                    new CountSplitTraces(
-                                            orphans.fragmentsIn(choice.window()),
-                                            orphans.selectionOfJoin(choice),
-                                            held,
-                                            spec,
-                                            withErrorDetails));
-                },
+                group -> selected(group, choice),
+                (_, orphans) ->
+                        new CountSplitTraces(
+                                orphans.fragmentsIn(choice.window()),
+                                orphans.selectionOfJoin(choice),
+                                held,
+                                spec,
+                                withErrorDetails),
                 (_, result) -> counts.accept(result));
     }
 
