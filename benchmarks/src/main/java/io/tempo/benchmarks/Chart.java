@@ -166,16 +166,17 @@ final class Chart implements Callable<Integer> {
         List<Panel> panels = new ArrayList<>();
         panels.add(
                 new Panel(
-                        "CPU time for a million spans" + load,
-                        "s",
-                        List.of(first.cpuSeconds(), second.cpuSeconds())));
+                        "Peak memory during ingest" + load,
+                        "MiB",
+                        List.of(
+                                (double) first.ingestMegabytes(),
+                                (double) second.ingestMegabytes())));
         panels.add(
                 new Panel(
-                        "Peak memory" + load,
+                        "Peak memory with queries" + load,
                         "MiB",
                         List.of((double) first.peakMegabytes(), (double) second.peakMegabytes())));
         for (Phase phase : phases(first, second)) {
-
             panels.add(
                     new Panel(
                             "Query time %s, geometric mean of %d"
@@ -185,6 +186,11 @@ final class Chart implements Callable<Integer> {
                             "s",
                             phase.means()));
         }
+        panels.add(
+                new Panel(
+                        "CPU time for a million spans" + load,
+                        "s",
+                        List.of(first.cpuSeconds(), second.cpuSeconds())));
         panels.removeIf(panel -> !panel.values.stream().allMatch(value -> value > 0));
         StringBuilder svg =
                 new StringBuilder(

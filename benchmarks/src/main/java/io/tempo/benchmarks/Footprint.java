@@ -149,7 +149,7 @@ final class Footprint implements Callable<Integer> {
         api.trace(tenant, found.at("/traces/0/traceID").asText());
         api.query(tenant, "/api/v2/search/tags", "", start, end);
         // The last spans end up to a few seconds after they are sent, and counts end at now.
-        TimeUnit.SECONDS.sleep(SAMPLE_SECONDS);
+        TimeUnit.SECONDS.sleep(SAMPLE_SECONDS + LiveIncident.HELD_SECONDS);
         long counted = api.count(tenant, start, end);
         if (counted != spans) {
             throw new IOException("%,d spans were sent, and %,d counted".formatted(spans, counted));

@@ -36,7 +36,7 @@ final class LiveIncident implements Callable<Integer> {
     static final int EXPORT_SECONDS = 10;
 
     /** Tempo's queries miss a trace that is still growing, for up to 30 seconds and a check. */
-    private static final int HELD_SECONDS = 35;
+    static final int HELD_SECONDS = 35;
 
     /** A shorter time may have no block written in it. */
     private static final int MEASURED_SECONDS = 30;
@@ -310,7 +310,12 @@ final class LiveIncident implements Callable<Integer> {
                     long peak = Math.max(ingest.peakMegabytes(), peakMegabytes.getAsLong());
                     figures =
                             new ServerFigures(
-                                    ingest.rate(), ingest.cpuSeconds(), peak, answers, List.of());
+                                    ingest.rate(),
+                                    ingest.cpuSeconds(),
+                                    ingest.ingestMegabytes(),
+                                    peak,
+                                    answers,
+                                    List.of());
                 }
             }
         }
@@ -332,17 +337,19 @@ final class LiveIncident implements Callable<Integer> {
             report("until minute " + (minute - left * REPORT_SECONDS / 60), sender);
         }
         Usage used = reported.since(before);
+        long peak = peakMegabytes.getAsLong();
         if (used.seconds() < MEASURED_SECONDS) {
             System.out.println(
                     "ingest alone: not measured, since earlier questions took until now");
-            return new ServerFigures(0, 0, peakMegabytes.getAsLong(), List.of(), List.of());
+            return new ServerFigures(0, 0, peak, peak, List.of(), List.of());
         }
         double millions = (spans - spansBefore) / 1e6;
         ServerFigures ingest =
                 new ServerFigures(
                         Math.round(millions * 1e6 / used.seconds()),
                         used.cpuSeconds() / millions,
-                        peakMegabytes.getAsLong(),
+                        peak,
+                        peak,
                         List.of(),
                         List.of());
         if (!command.isEmpty()) {

@@ -12,11 +12,13 @@ import java.util.List;
  *
  * @param rate the spans a second that it took
  * @param cpuSeconds for a million spans
- * @param peakMegabytes resident memory, in MiB
+ * @param ingestMegabytes peak resident memory before the measured queries, in MiB
+ * @param peakMegabytes the same with these queries
  */
 record ServerFigures(
         long rate,
         double cpuSeconds,
+        long ingestMegabytes,
         long peakMegabytes,
         List<Answer> underIngest,
         List<Answer> settled) {
@@ -43,7 +45,9 @@ record ServerFigures(
 
     /** Without any figures if there is no such file. */
     static ServerFigures readOrEmpty(Path file) throws IOException {
-        return Files.exists(file) ? read(file) : new ServerFigures(0, 0, 0, List.of(), List.of());
+        return Files.exists(file)
+                ? read(file)
+                : new ServerFigures(0, 0, 0, 0, List.of(), List.of());
     }
 
     static ServerFigures read(Path file) throws IOException {
@@ -51,7 +55,8 @@ record ServerFigures(
     }
 
     ServerFigures withSettled(List<Answer> answers) {
-        return new ServerFigures(rate, cpuSeconds, peakMegabytes, underIngest, answers);
+        return new ServerFigures(
+                rate, cpuSeconds, ingestMegabytes, peakMegabytes, underIngest, answers);
     }
 
     void write(Path file) throws IOException {

@@ -23,6 +23,7 @@ final class ChartTest {
             new ServerFigures(
                     100,
                     10,
+                    500,
                     1000,
                     List.of(
                             answer("count", Verdict.RIGHT, 1),
@@ -34,6 +35,7 @@ final class ChartTest {
             new ServerFigures(
                     100,
                     40,
+                    800,
                     2000,
                     List.of(
                             answer("count", Verdict.RIGHT, 4),
@@ -72,10 +74,12 @@ final class ChartTest {
                         .newDocumentBuilder()
                         .parse(new InputSource(new StringReader(svg)))
                         .getElementsByTagName("rect");
-        assertThat(bars.getLength()).isEqualTo(6);
+        assertThat(bars.getLength()).isEqualTo(8);
         assertThat(svg)
-                .containsSubsequence("width=\"48\"", "10 s", "width=\"190\"", "40 s", "1,000 MiB")
-                .contains("Peak memory, at 100 spans/s");
+                .containsSubsequence(
+                        "Peak memory during ingest, at 100 spans/s", "500 MiB", "800 MiB")
+                .containsSubsequence("Peak memory with queries", "1,000 MiB", "2,000 MiB")
+                .containsSubsequence("width=\"48\"", "10 s", "width=\"190\"", "40 s");
     }
 
     @Test
@@ -86,6 +90,6 @@ final class ChartTest {
         assertThat(ServerFigures.readOrEmpty(file).withSettled(second.underIngest()))
                 .isEqualTo(
                         new ServerFigures(
-                                100, 10, 1000, first.underIngest(), second.underIngest()));
+                                100, 10, 500, 1000, first.underIngest(), second.underIngest()));
     }
 }
