@@ -159,6 +159,7 @@
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier-engine</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier-engine</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier-diagnosis</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier-diagnosis</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier-api</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-metricsgen</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.tempo</groupId><artifactId>tempo-metricsgen</artifactId><version>${project.version}</version><type>test-jar</type></dependency>

@@ -11,7 +11,6 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -34,16 +33,19 @@ class CostBudgetsTest {
                     .formatted(REWRITE);
 
     @Test
-    void costsAreWithinTheirBudgets(@TempDir Path first, @TempDir Path second)
-            throws IOException, InterruptedException {
+    void costsAreWithinTheirBudgets(@TempDir Path first, @TempDir Path second, @TempDir Path third)
+            throws Exception {
         Figures costs;
         // A simulation runs one thread at a time, so two of them halve the time.
         try (ChildJvm monolithic = Measurement.start(Plan.MONOLITHIC, first);
                 ChildJvm microservices = Measurement.start(Plan.MICROSERVICES, second)) {
-            Figures longRange = LongRangeIncidents.measure();
+            Figures ofParts = new Figures();
+            LongRangeIncidents.measure(ofParts);
+            MovedRanges.measure(ofParts);
+            RecentSpans.measure(third, ofParts);
             costs = Measurement.await(monolithic, first);
             costs.values().putAll(Measurement.await(microservices, second).values());
-            costs.values().putAll(longRange.values());
+            costs.values().putAll(ofParts.values());
         }
         if ("rewrite".equals(System.getProperty("budgets"))) {
             new Budgets(Figures.read(FILE)).rewritten(costs).write(FILE, HEADER);

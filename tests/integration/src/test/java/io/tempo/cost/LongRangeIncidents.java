@@ -9,6 +9,7 @@ import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Status;
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.block.BlockMeta;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.incident.IncidentReport;
 import io.tempo.querier.diagnosis.incident.Incidents;
@@ -20,17 +21,16 @@ import io.tempo.querier.plan.TestBudgets;
 
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Counts the work of the web UI's first incident search over a long range. A {@link Scenario} has
- * too few blocks for that. Here 20 hours have 50 blocks, which count as large, and nine outages.
+ * Counts the work of the web UI's incident search over a long range. A {@link Scenario} has too few
+ * blocks for that. Here 20 hours have 50 blocks, which count as large, and nine outages.
  */
 final class LongRangeIncidents {
 
-    private static final String ROW = "long range, incidents, first";
     private static final long START = 1_767_225_600;
     private static final int PARTITIONS = 5;
     private static final int PERIODS = 10;
@@ -46,33 +46,43 @@ final class LongRangeIncidents {
 
     private LongRangeIncidents() {}
 
-    /** Searches on a server with empty caches, and checks the result. */
-    static Figures measure() throws IOException, InterruptedException {
+    /** Searches with empty caches, and again after two more hours. Checks both results. */
+    static void measure(Figures figures) throws IOException, InterruptedException {
         LongRangeIncidents range = new LongRangeIncidents();
+        range.kit.resultCacheBytes = 32 << 20;
         for (int block = 0; block < PERIODS * PARTITIONS; block++) {
             range.write(block / PARTITIONS, block % PARTITIONS);
         }
         range.kit.indexAll();
-        AtomicInteger jobs = new AtomicInteger();
-        range.kit.onJob(_ -> jobs.incrementAndGet());
+        BlockWork work = new BlockWork(range.kit, figures);
 
         try (IndexKit.Server server = range.kit.server()) {
             // The newest come first. Without any one of its errors, an outage would be 20 short.
-            assertThat(search(server).incidents())
-                    .extracting(one -> Math.round(one.impact().requests() / 10.0) * 10)
+            assertThat(affected(search(server, 0, PERIODS)))
                     .containsExactly(100L, 40L, 120L, 120L, 120L, 120L, 120L, 120L, 120L);
-            // The catalog expires in real time.
-            long reads =
-                    server.reads.take().stream().filter(key -> !key.endsWith("catalog")).count();
-            Figures figures = new Figures();
-            figures.put(ROW, "jobs", jobs.get());
-            figures.put(ROW, "reads", reads);
-            return figures;
+            work.record("long range, incidents, first", server);
+
+            for (int partition = 0; partition < PARTITIONS; partition++) {
+                BlockWork.index(range.kit, range.write(PERIODS, partition));
+            }
+            range.kit.publish();
+            server.poll();
+            assertThat(affected(search(server, 60, PERIODS + 1)))
+                    .containsExactly(120L, 100L, 40L, 120L, 120L, 120L, 120L, 120L, 120L, 120L);
+            work.record("long range, incidents, after new blocks", server);
         }
     }
 
-    private static IncidentReport search(IndexKit.Server server) throws InterruptedException {
-        long end = START + PERIODS * PERIOD_SECONDS - 1;
+    /** The affected requests of each incident, rounded to tens. */
+    private static List<Long> affected(IncidentReport report) {
+        return report.incidents().stream()
+                .map(one -> Math.round(one.impact().requests() / 10.0) * 10)
+                .toList();
+    }
+
+    private static IncidentReport search(IndexKit.Server server, long fromSecond, long periods)
+            throws InterruptedException {
+        long end = START + periods * PERIOD_SECONDS - 1;
         return server.frontend.diagnose(
                 FrontendKit.query(),
                 queries -> {
@@ -83,11 +93,11 @@ final class LongRangeIncidents {
                                     TestBudgets.of(1_000, 10_000, 2_000),
                                     false);
                     return Incidents.findQuickly(
-                            session, DiagnosisFilter.of("", START, end), Set.of());
+                            session, DiagnosisFilter.of("", START + fromSecond, end), Set.of());
                 });
     }
 
-    private void write(int period, int partition) throws IOException {
+    private BlockMeta write(int period, int partition) throws IOException {
         TracesData.Builder block = TracesData.newBuilder();
         ResourceSpans.Builder resource = block.addResourceSpansBuilder();
         resource.getResourceBuilder()
@@ -113,7 +123,7 @@ final class LongRangeIncidents {
             }
             spans.addSpans(request(second, "connection refused"));
         }
-        kit.write(TraceColumns.of(block.build()));
+        return kit.write(TraceColumns.of(block.build()));
     }
 
     private Span.Builder request(long second, String error) {

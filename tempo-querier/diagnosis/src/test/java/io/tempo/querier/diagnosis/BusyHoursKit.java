@@ -17,6 +17,7 @@ import io.tempo.querier.job.TraceColumns;
 import io.tempo.querier.plan.ReadBudget;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
@@ -26,12 +27,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * Blocks without day files, in which half of the requests fail. One request in twenty has its call
  * in the block that is written next.
  */
-final class BusyHoursKit {
-    static final long START = 1_767_225_600;
+public final class BusyHoursKit {
+    public static final long START = 1_767_225_600;
 
     private static final long SECOND = 1_000_000_000;
 
-    final IndexKit index = new IndexKit();
+    public final IndexKit index = new IndexKit();
 
     /** The jobs on facts that queriers have run for the last request. */
     final List<Job.Facts> jobs = new CopyOnWriteArrayList<>();
@@ -40,7 +41,7 @@ final class BusyHoursKit {
     private final int operations;
     private TracesData.Builder next = TracesData.newBuilder();
 
-    BusyHoursKit(int operations, long resultCacheBytes) {
+    public BusyHoursKit(int operations, long resultCacheBytes) {
         this.operations = operations;
         index.resultCacheBytes = resultCacheBytes;
         index.onJob(
@@ -53,6 +54,12 @@ final class BusyHoursKit {
 
     /** Writes a block whose requests begin in some seconds after {@link #START}. */
     BlockMeta write(long from, int seconds, int traces) throws IOException {
+        return write(from, seconds, traces, Duration.ofMillis(20));
+    }
+
+    /** As the other {@code write}, with another duration of each request. */
+    public BlockMeta write(long from, int seconds, int traces, Duration latency)
+            throws IOException {
         TracesData.Builder block = next;
         next = TracesData.newBuilder();
         for (int i = 0; i < traces; i++) {
@@ -60,7 +67,7 @@ final class BusyHoursKit {
             int operation = random.nextInt(operations);
             Span.Builder root = Span.newBuilder().setTraceId(id().concat(id())).setSpanId(id());
             root.setName("GET /" + word(operation % 100)).setKind(Span.SpanKind.SPAN_KIND_SERVER);
-            root.setStartTimeUnixNano(nanos).setEndTimeUnixNano(nanos + 20_000_000);
+            root.setStartTimeUnixNano(nanos).setEndTimeUnixNano(nanos + latency.toNanos());
             if (random.nextBoolean()) {
                 root.getStatusBuilder()
                         .setCode(Status.StatusCode.STATUS_CODE_ERROR)
@@ -95,7 +102,7 @@ final class BusyHoursKit {
         return ByteString.copyFrom(Longs.toByteArray(random.nextLong()));
     }
 
-    <T> T ask(IndexKit.Server server, Question<T> question) throws InterruptedException {
+    public <T> T ask(IndexKit.Server server, Question<T> question) throws InterruptedException {
         jobs.clear();
         Instant now = Instant.ofEpochSecond(START + 86_400);
         return server.frontend.diagnose(
