@@ -20,6 +20,7 @@ import io.jaegertracing.thriftjava.Batch;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.testing.Eventually;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.TestCertificates;
 import io.tempo.distributor.format.FlatSpan;
 import io.tempo.distributor.format.JaegerMessages;
@@ -299,6 +300,7 @@ class ZipkinAndJaegerTest {
     }
 
     @Test
+    @FullSuite
     void refusalsSayWhyAndWhenToTryAgain() {
         AggregatedHttpResponse malformed =
                 post(url("zipkin", "/"), "text/plain", new byte[] {'{', '}'});

@@ -2,6 +2,7 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.Golden;
 import io.tempo.integration.ChildTempo;
 import io.tempo.integration.MainProcess;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /** A missing temporary folder stands for one with {@code noexec}, which only root can mount. */
+@FullSuite
 class TemporaryFolderTest {
 
     @Test

@@ -10,10 +10,12 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.s3.S3ObjectStore;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.S3TestServer;
 
 import org.junit.jupiter.api.Test;
 
+@FullSuite
 class BucketBlocksTest {
 
     private static final long T0 =

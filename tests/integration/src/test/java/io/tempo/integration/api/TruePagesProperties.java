@@ -10,6 +10,7 @@ import com.google.common.io.RecursiveDeleteOption;
 import io.tempo.app.process.StartException;
 import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.testing.Eventually;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.integration.BlockMerges;
 import io.tempo.integration.TempoClient;
 import io.tempo.integration.TestTempo;
@@ -40,6 +41,7 @@ class TruePagesProperties {
     private final long firstSecond = Instant.now().getEpochSecond() - 2 * KnownTraffic.SECONDS;
 
     @Property(tries = 1, shrinking = ShrinkingMode.OFF)
+    @FullSuite
     void eachFigureIsTrue(@ForAll long seed) throws Exception {
         Path folder = Files.createTempDirectory("pages");
         try {

@@ -65,6 +65,7 @@ class S3StorageTest {
     }
 
     @Test
+    @FullSuite
     void whatWasSentIsInTheBucketAndFoundByAnotherProcess() throws Exception {
         Load load = new Load(3);
         try (TestTempo tempo = start(folder.resolve("first"), server.port());

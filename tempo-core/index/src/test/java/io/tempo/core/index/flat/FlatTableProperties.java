@@ -92,6 +92,7 @@ final class FlatTableProperties {
     private long spansRead;
 
     @Property(tries = 10, shrinking = ShrinkingMode.OFF)
+    @FullSuite
     void answerAsAScanDoes(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
         write(spans(random, 1 + random.nextInt(600)), random.nextBoolean() ? 30_000 : 100 << 20);

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.metrics.TimeAxis;
 
@@ -33,6 +34,7 @@ class RollupProperties {
     private static final int QUERIES = 60;
 
     @Property(tries = 12, shrinking = ShrinkingMode.OFF)
+    @FullSuite
     void answerAsAScanDoes(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
         RolledUpBlocks blocks = new RolledUpBlocks();
@@ -54,6 +56,7 @@ class RollupProperties {
     }
 
     @Property(tries = 4, shrinking = ShrinkingMode.OFF)
+    @FullSuite
     void sumsAnswerAsAScanDoes(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
         RolledUpBlocks blocks = new RolledUpBlocks();

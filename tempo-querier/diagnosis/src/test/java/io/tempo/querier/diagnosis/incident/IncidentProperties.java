@@ -12,6 +12,7 @@ import com.google.common.collect.Iterables;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.RealTraffic;
 import io.tempo.querier.diagnosis.SpanSource;
@@ -72,6 +73,7 @@ class IncidentProperties {
     }
 
     @Property(tries = 3, shrinking = ShrinkingMode.OFF)
+    @FullSuite
     void eachFaultIsOneIncidentWhateverTheRange(@ForAll long seed) throws Exception {
         Random random = new Random(seed);
         List<Fault> faults = new ArrayList<>();
