@@ -46,21 +46,35 @@ final class LongRangeIncidents {
 
     private LongRangeIncidents() {}
 
-    /** Searches with empty caches, and again after two more hours. Checks both results. */
     static void measure(Figures figures) throws IOException, InterruptedException {
+        measure(figures, "long range", true);
+        // As at a high rate, where so many blocks are too new for a day file.
+        measure(figures, "no day files", false);
+    }
+
+    /** Searches with empty caches, and again after two more hours. Checks both results. */
+    private static void measure(Figures figures, String name, boolean withDayFiles)
+            throws IOException, InterruptedException {
         LongRangeIncidents range = new LongRangeIncidents();
         range.kit.resultCacheBytes = 32 << 20;
         for (int block = 0; block < PERIODS * PARTITIONS; block++) {
             range.write(block / PARTITIONS, block % PARTITIONS);
         }
-        range.kit.indexAll();
+        if (withDayFiles) {
+            range.kit.indexAll();
+        } else {
+            for (BlockMeta block : range.kit.live) {
+                BlockWork.index(range.kit, block);
+            }
+            range.kit.publish();
+        }
         BlockWork work = new BlockWork(range.kit, figures);
 
         try (IndexKit.Server server = range.kit.server()) {
             // The newest come first. Without any one of its errors, an outage would be 20 short.
             assertThat(affected(search(server, 0, PERIODS)))
                     .containsExactly(100L, 40L, 120L, 120L, 120L, 120L, 120L, 120L, 120L);
-            work.record("long range, incidents, first", server);
+            work.record(name + ", incidents, first", server);
 
             for (int partition = 0; partition < PARTITIONS; partition++) {
                 BlockWork.index(range.kit, range.write(PERIODS, partition));
@@ -69,7 +83,7 @@ final class LongRangeIncidents {
             server.poll();
             assertThat(affected(search(server, 60, PERIODS + 1)))
                     .containsExactly(120L, 100L, 40L, 120L, 120L, 120L, 120L, 120L, 120L, 120L);
-            work.record("long range, incidents, after new blocks", server);
+            work.record(name + ", incidents, after new blocks", server);
         }
     }
 

@@ -10,8 +10,11 @@ import io.tempo.querier.diagnosis.SpanSource.Question;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
 import io.tempo.querier.diagnosis.changes.Changes;
 import io.tempo.querier.diagnosis.errors.ErrorGroups;
+import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.frontend.IndexKit;
+import io.tempo.querier.plan.ReadBudget;
+import io.tempo.querier.plan.TestBudgets;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -21,7 +24,8 @@ import java.util.function.LongFunction;
 /**
  * Counts the work of a request, and of the same request with its range moved by some seconds, as
  * when a UI page is refreshed. The blocks of a {@link Scenario} all lie at the edges of its range.
- * Here two hours have twelve blocks, and the requests of the last third are slow.
+ * Here two hours have twelve blocks, and the requests of the last third are slow and have another
+ * version.
  */
 final class MovedRanges {
 
@@ -31,6 +35,9 @@ final class MovedRanges {
     private static final int OPERATIONS = 5;
     private static final long SLOW_FROM = 4_800;
     private static final long MOVE_SECONDS = 12;
+
+    /** Attributes are sampled from a rounded range only if it is large, here beyond 200 traces. */
+    private static final ReadBudget BUDGET = TestBudgets.of(200_000, 10_000, 2_000);
 
     private final BusyHoursKit kit = new BusyHoursKit(OPERATIONS, 32 << 20);
     private final BlockWork work;
@@ -53,6 +60,9 @@ final class MovedRanges {
                     assertThat(report.findings()).isNotEmpty();
                     assertThat(report.baseline().medianMs()).isEqualTo(20);
                     assertThat(report.current().medianMs()).isEqualTo(200);
+                    assertThat(report.attributes())
+                            .extracting(ErrorImpact.Field::key)
+                            .containsExactly("span.app.version");
                 });
     }
 
@@ -74,7 +84,9 @@ final class MovedRanges {
     private void write() throws IOException {
         for (long from = 0; from < BLOCKS * BLOCK_SECONDS; from += BLOCK_SECONDS) {
             Duration latency = Duration.ofMillis(from < SLOW_FROM ? 20 : 200);
-            BlockWork.index(kit.index, kit.write(from, BLOCK_SECONDS, BLOCK_TRACES, latency));
+            String version = from < SLOW_FROM ? "1.0" : "1.1";
+            BlockWork.index(
+                    kit.index, kit.write(from, BLOCK_SECONDS, BLOCK_TRACES, latency, version));
         }
         kit.index.publish();
     }
@@ -82,9 +94,9 @@ final class MovedRanges {
     private <T> void askTwice(String name, LongFunction<Question<T>> request, Consumer<T> check)
             throws InterruptedException {
         try (IndexKit.Server server = kit.index.server()) {
-            check.accept(kit.ask(server, request.apply(0)));
+            check.accept(kit.ask(server, BUDGET, request.apply(0)));
             work.record("two hours, %s, first".formatted(name), server);
-            check.accept(kit.ask(server, request.apply(MOVE_SECONDS)));
+            check.accept(kit.ask(server, BUDGET, request.apply(MOVE_SECONDS)));
             work.record("two hours, %s, moved".formatted(name), server);
         }
     }

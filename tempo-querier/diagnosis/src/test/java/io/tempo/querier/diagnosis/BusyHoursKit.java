@@ -54,11 +54,11 @@ public final class BusyHoursKit {
 
     /** Writes a block whose requests begin in some seconds after {@link #START}. */
     BlockMeta write(long from, int seconds, int traces) throws IOException {
-        return write(from, seconds, traces, Duration.ofMillis(20));
+        return write(from, seconds, traces, Duration.ofMillis(20), "1.0");
     }
 
-    /** As the other {@code write}, with another duration of each request. */
-    public BlockMeta write(long from, int seconds, int traces, Duration latency)
+    /** As the other {@code write}, with another duration and version of each request. */
+    public BlockMeta write(long from, int seconds, int traces, Duration latency, String version)
             throws IOException {
         TracesData.Builder block = next;
         next = TracesData.newBuilder();
@@ -74,6 +74,10 @@ public final class BusyHoursKit {
                         .setMessage("timed out");
             }
             Span.Builder call = root.clone().setParentSpanId(root.getSpanId()).setSpanId(id());
+            root.addAttributesBuilder()
+                    .setKey("app.version")
+                    .getValueBuilder()
+                    .setStringValue(version);
             add(block, root);
             add(
                     i >= traces - traces / 20 ? next : block,
@@ -102,13 +106,17 @@ public final class BusyHoursKit {
         return ByteString.copyFrom(Longs.toByteArray(random.nextLong()));
     }
 
-    public <T> T ask(IndexKit.Server server, Question<T> question) throws InterruptedException {
+    <T> T ask(IndexKit.Server server, Question<T> question) throws InterruptedException {
+        return ask(server, ReadBudget.DEFAULT, question);
+    }
+
+    public <T> T ask(IndexKit.Server server, ReadBudget budget, Question<T> question)
+            throws InterruptedException {
         jobs.clear();
         Instant now = Instant.ofEpochSecond(START + 86_400);
         return server.frontend.diagnose(
                 FrontendKit.query(),
-                queries ->
-                        question.of(new DiagnosisSession(queries, now, ReadBudget.DEFAULT, false)));
+                queries -> question.of(new DiagnosisSession(queries, now, budget, false)));
     }
 
     /** Asks a server with empty caches. */
