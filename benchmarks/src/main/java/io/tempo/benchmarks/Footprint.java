@@ -81,6 +81,8 @@ final class Footprint implements Callable<Integer> {
         double firstReadySeconds;
         try (MeasuredServer first = setup.start()) {
             firstReadySeconds = first.readySeconds();
+            // Tempo can hang if it is stopped right after its start.
+            TimeUnit.SECONDS.sleep(SAMPLE_SECONDS);
             first.stop();
         }
         return new Side(setup.api(), setup.start(), firstReadySeconds);
