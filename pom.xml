@@ -13,10 +13,11 @@
     <module>tests/servers/s3proxy</module>
     <module>tests/servers/kafka</module>
     <module>tempo-core</module>
+    <!-- Its three modules are the longest chain, and a parallel build starts modules in this order. -->
+    <module>tempo-querier</module>
     <module>tempo-distributor</module>
     <module>tempo-livestore</module>
     <module>tempo-blockbuilder</module>
-    <module>tempo-querier</module>
     <module>tempo-metricsgen</module>
     <module>tempo-backend</module>
     <module>tempo-ui</module>

@@ -12,5 +12,6 @@
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier-diagnosis</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-querier-engine</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-kafka</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 </project>

@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
@@ -37,9 +36,15 @@ class LifecycleModelTest {
     private final Coverage coverage = new Coverage();
 
     @ParameterizedTest
-    @CsvSource({"MONOLITHIC, 0", "MONOLITHIC, 1", "MICROSERVICES, 0"})
-    void seededScenarioKeepsAllPromises(String mode, int number) throws IOException {
-        check(Scenario.generate(Mode.valueOf(mode), Seeds.ofRun() + number));
+    @ValueSource(strings = {"MONOLITHIC", "MICROSERVICES"})
+    void seededScenarioKeepsAllPromises(String mode) throws IOException {
+        check(Scenario.generate(Mode.valueOf(mode), Seeds.ofRun()));
+    }
+
+    @Test
+    @FullSuite
+    void secondSeedKeepsAllPromises() throws IOException {
+        check(Scenario.generate(Mode.MONOLITHIC, Seeds.ofRun() + 1));
     }
 
     @Test

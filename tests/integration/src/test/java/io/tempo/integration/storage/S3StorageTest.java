@@ -29,6 +29,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A single process whose blocks are in a bucket. */
+@FullSuite
 class S3StorageTest {
 
     private static final int REQUESTS = 20;
@@ -65,7 +66,6 @@ class S3StorageTest {
     }
 
     @Test
-    @FullSuite
     void whatWasSentIsInTheBucketAndFoundByAnotherProcess() throws Exception {
         Load load = new Load(3);
         try (TestTempo tempo = start(folder.resolve("first"), server.port());
@@ -121,7 +121,6 @@ class S3StorageTest {
     }
 
     @Test
-    @FullSuite
     void aRestartAndAStopOutlastAnOutage() throws Exception {
         Load load = new Load(5);
         try (S3Faults faults = new S3Faults(server.port())) {
