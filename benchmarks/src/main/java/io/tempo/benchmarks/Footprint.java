@@ -30,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 final class Footprint implements Callable<Integer> {
 
     private static final int SAMPLE_SECONDS = 5;
+    private static final int STOP_SECONDS = 90;
 
     @Parameters(
             paramLabel = "COMMAND",
@@ -81,9 +82,10 @@ final class Footprint implements Callable<Integer> {
         double firstReadySeconds;
         try (MeasuredServer first = setup.start()) {
             firstReadySeconds = first.readySeconds();
-            // Tempo can hang if it is stopped right after its start.
-            TimeUnit.SECONDS.sleep(SAMPLE_SECONDS);
-            first.stop();
+            // A graceful stop writes the start-up cache. Tempo's can hang so soon after its start.
+            first.process().destroy();
+            first.process().waitFor(STOP_SECONDS, TimeUnit.SECONDS);
+            first.kill();
         }
         return new Side(setup.api(), setup.start(), firstReadySeconds);
     }
