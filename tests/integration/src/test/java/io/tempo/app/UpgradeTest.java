@@ -40,6 +40,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 
 /**
  * Replaces the processes of the previous release one at a time, over a bucket and while 1,000 spans
@@ -135,10 +136,12 @@ final class UpgradeTest {
         Eventually.passes("all spans have arrived", () -> checkSpans(frontend));
         Eventually.value("there is an index", this::areIndexesCurrent, all -> !all.isEmpty());
 
+        List<S3Object> unaffected =
+                indexes().stream().filter(index -> isCurrent(index.key())).toList();
+
         FutureTask<Void> load = startLoad(receivers);
         for (Member member : members) {
-            member.replace(newJar);
-            checkAfter(member, frontend);
+            replace(member, newJar, frontend);
         }
         sending = false;
         // On a busy machine this takes longer than Eventually waits.
@@ -154,23 +157,45 @@ final class UpgradeTest {
         for (SplitOrders orders : sent) {
             orders.checkPages(frontend.client);
         }
+        // The files of a compacted block stay for an hour.
+        assertThat(indexes()).as("indexes that need no rebuild").containsAll(unaffected);
+        System.out.println(unaffected.size() + " indexes were not rebuilt");
 
         if (Boolean.getBoolean("upgrade.back")) {
             load = startLoad(receivers);
             // In the same order, so that each pair of versions meets the other way round.
             for (Member member : members) {
-                member.replace(previousJar);
-                checkAfter(member, frontend);
+                replace(member, previousJar, frontend);
             }
             finish(load, frontend);
             System.out.println("went back; indexes are of the new version: " + areIndexesCurrent());
         }
     }
 
-    private void checkAfter(Member replaced, Member frontend) throws Exception {
+    /** Checks the pages afterwards, and meanwhile too unless the member is their only server. */
+    private void replace(Member member, String jar, Member frontend) throws Exception {
+        FutureTask<Void> replacement = new FutureTask<>(() -> member.replace(jar), null);
+        Thread.ofPlatform().daemon().start(replacement);
+        int checks = 0;
+        try {
+            while (member != frontend
+                    && !member.target.equals("querier")
+                    && !replacement.isDone()) {
+                sent.getFirst().checkPages(frontend.client);
+                checks++;
+                Thread.sleep(1_000);
+            }
+        } finally {
+            replacement.get();
+        }
         sent.getFirst().checkSpans(frontend.client);
         sent.getFirst().checkPages(frontend.client);
-        System.out.println("the pages are right after " + replaced.home.getFileName());
+        System.out.println(
+                "the pages are right after "
+                        + member.home.getFileName()
+                        + ", and "
+                        + checks
+                        + " times meanwhile");
     }
 
     private FutureTask<Void> startLoad(List<Member> receivers) throws InterruptedException {
@@ -240,15 +265,21 @@ final class UpgradeTest {
 
     /** For the index of each live block, whether it has the parts that this version writes. */
     private List<Boolean> areIndexesCurrent() {
-        List<String> keys =
-                s3.client().listObjectsV2Paginator(list -> list.bucket(bucket)).contents().stream()
-                        .map(S3Object::key)
-                        .toList();
+        List<String> keys = objects().map(S3Object::key).toList();
         return keys.stream()
                 .filter(key -> key.endsWith("/spans.idx"))
                 .filter(key -> keys.contains(key.replace("spans.idx", "meta.json")))
                 .map(this::isCurrent)
                 .toList();
+    }
+
+    /** Objects are equal only if they have the same time of modification. */
+    private List<S3Object> indexes() {
+        return objects().filter(object -> object.key().endsWith("/spans.idx")).toList();
+    }
+
+    private Stream<S3Object> objects() {
+        return s3.client().listObjectsV2Paginator(list -> list.bucket(bucket)).contents().stream();
     }
 
     private boolean isCurrent(String key) {
@@ -271,7 +302,7 @@ final class UpgradeTest {
         private final int grpc = FixedPorts.next();
         private final int otlp = FixedPorts.next();
         private final TempoClient client = new TempoClient(http, otlp);
-        private ChildJvm process;
+        private volatile ChildJvm process;
 
         Member(String target, String name) throws IOException {
             this.target = target;
