@@ -70,11 +70,18 @@ final class FaultEvents {
         int[] writesLeft = {model.random.nextInt(writes.contains("rename") ? 4 : 25)};
         for (SimulatedProcess process : model.deployment.processes(target)) {
             process.crashAt(
-                    (operation, key) ->
-                            writes.contains(operation)
-                                    && key.startsWith(TENANT + "/")
-                                    && !key.startsWith(TENANT + "/index.")
-                                    && writesLeft[0]-- == 0);
+                    (operation, key) -> {
+                        boolean crashes =
+                                writes.contains(operation)
+                                        && key.startsWith(TENANT + "/")
+                                        && !key.startsWith(TENANT + "/index.")
+                                        && writesLeft[0]-- == 0;
+                        if (crashes) {
+                            // That can be hours later, and the outage can begin a deletion delay.
+                            model.oracle.disturb();
+                        }
+                        return crashes;
+                    });
         }
         model.run(model.random.nextInt(6));
     }

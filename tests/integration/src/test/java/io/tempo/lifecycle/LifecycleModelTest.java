@@ -122,6 +122,8 @@ class LifecycleModelTest {
                         + "PUSH:939,FAIL_REQUESTS:616,SET_CLOCK_AHEAD:342,PASS_HOURS:870,"
                         + "STORE_TEMPO_2_BLOCKS:288,FAIL_TO_DELETE_ONE_BLOCK:841",
                 "MONOLITHIC,2,FAIL_TO_DELETE_ONE_BLOCK:1",
+                "MICROSERVICES,1020248,PRODUCE_BACKLOG:470,PASS_HOURS:398,CRASH_DURING_WRITES:665,"
+                        + "PASS_DAYS:55",
                 "MONOLITHIC,4096,PUSH:1,RUN_MINUTES,REDACT_BY_ID:1,PUSH:2,AWAIT_REDACTIONS,"
                         + "RETRY:1,RETRY:2,RETRY:3,QUERY:1"
             })
