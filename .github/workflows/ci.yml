@@ -22,8 +22,9 @@ jobs:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the linter compares with the first release
+      # The JDK of tests/integration/cost-budgets.txt. On any other, a change in allocation fails nothing.
       - uses: actions/setup-java@v5
-        with: {distribution: temurin, java-version: 25, cache: maven}
+        with: {distribution: temurin, java-version: '25.0.3', cache: maven}
       - uses: azure/setup-helm@v4
       - uses: actions/setup-go@v6
         with: {go-version: stable, cache: false}

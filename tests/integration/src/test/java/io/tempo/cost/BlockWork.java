@@ -6,7 +6,10 @@ import io.tempo.querier.frontend.IndexKit;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Counts the jobs and the bucket reads of requests on generated blocks. */
+/**
+ * Counts the jobs and the bucket reads of requests on generated blocks. The counts repeat only in a
+ * {@link Measurement}, where time is simulated and jobs run one at a time.
+ */
 final class BlockWork {
 
     private final AtomicInteger jobs = new AtomicInteger();
@@ -26,10 +29,6 @@ final class BlockWork {
     /** Adds a row with the work since the last one. */
     void record(String row, IndexKit.Server server) {
         figures.put(row, "jobs", jobs.getAndSet(0));
-        // The catalog expires in real time.
-        figures.put(
-                row,
-                "reads",
-                server.reads.take().stream().filter(key -> !key.endsWith("catalog")).count());
+        figures.put(row, "reads", server.reads.take().size());
     }
 }

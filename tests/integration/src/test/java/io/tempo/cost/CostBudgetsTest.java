@@ -11,6 +11,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -19,7 +20,7 @@ import java.util.List;
 @EnabledOnOs(value = OS.LINUX, disabledReason = "files and sockets allocate differently here")
 class CostBudgetsTest {
 
-    private static final Path FILE = Path.of("cost-budgets.txt");
+    static final Path FILE = Path.of("cost-budgets.txt");
 
     private static final String REWRITE =
             "./build -pl tests/integration -am test -Dtest=CostBudgetsTest -Dbudgets=rewrite";
@@ -33,31 +34,44 @@ class CostBudgetsTest {
                     .formatted(REWRITE);
 
     @Test
-    void costsAreWithinTheirBudgets(@TempDir Path first, @TempDir Path second, @TempDir Path third)
-            throws Exception {
-        Figures costs;
-        // A simulation runs one thread at a time, so two of them halve the time.
-        try (ChildJvm monolithic = Measurement.start(Plan.MONOLITHIC, first);
-                ChildJvm microservices = Measurement.start(Plan.MICROSERVICES, second)) {
-            Figures ofParts = new Figures();
-            LongRangeIncidents.measure(ofParts);
-            MovedRanges.measure(ofParts);
-            RecentSpans.measure(third, ofParts);
-            costs = Measurement.await(monolithic, first);
-            costs.values().putAll(Measurement.await(microservices, second).values());
-            costs.values().putAll(ofParts.values());
-        }
+    void costsAreWithinTheirBudgets(@TempDir Path folder) throws Exception {
+        Figures costs = measure(folder);
         if ("rewrite".equals(System.getProperty("budgets"))) {
-            new Budgets(Figures.read(FILE)).rewritten(costs).write(FILE, HEADER);
+            new Budgets(Budgets.read(FILE).rewritten(costs)).write(FILE, HEADER);
         }
+        Budgets budgets = Budgets.read(FILE);
 
-        List<String> violations = new Budgets(Figures.read(FILE)).violations(costs);
-
+        List<String> tolerated = budgets.tolerated(costs);
+        if (!tolerated.isEmpty()) {
+            System.out.printf(
+                    "The cost budgets were measured with %s, and this is %s. These differences in"
+                            + " allocation therefore fail nothing:%n  %s%n",
+                    budgets.jdk(), Budgets.CURRENT_JDK, String.join("\n  ", tolerated));
+        }
+        List<String> violations = budgets.violations(costs);
         assertThat(violations)
                 .withFailMessage(
                         "Costs differ from %s:%n  %s%nIf that is intended, run this, and give the"
                                 + " reason in the commit message:%n  %s",
                         FILE.toAbsolutePath(), String.join("\n  ", violations), REWRITE)
                 .isEmpty();
+    }
+
+    private static Figures measure(Path folder) throws Exception {
+        Path first = Files.createDirectory(folder.resolve("monolithic"));
+        Path second = Files.createDirectory(folder.resolve("microservices"));
+        Path third = Files.createDirectory(folder.resolve("blocks"));
+        // A simulation runs one thread at a time, so they run side by side.
+        try (ChildJvm monolithic = Measurement.start(Plan.MONOLITHIC, first);
+                ChildJvm microservices = Measurement.start(Plan.MICROSERVICES, second);
+                ChildJvm blocks = Measurement.start(Plan.GENERATED_BLOCKS, third)) {
+            Figures recent = new Figures();
+            RecentSpans.measure(Files.createDirectory(folder.resolve("recent")), recent);
+            Figures costs = Measurement.await(monolithic, first);
+            costs.values().putAll(Measurement.await(microservices, second).values());
+            costs.values().putAll(Measurement.await(blocks, third).values());
+            costs.values().putAll(recent.values());
+            return costs;
+        }
     }
 }

@@ -18,8 +18,10 @@ import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.IndexKit;
 import io.tempo.querier.job.TraceColumns;
 import io.tempo.querier.plan.TestBudgets;
+import io.tempo.simulation.Simulation;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
@@ -46,14 +48,16 @@ final class LongRangeIncidents {
 
     private LongRangeIncidents() {}
 
-    static void measure(Figures figures) throws IOException, InterruptedException {
-        measure(figures, "long range", true);
+    static void measure(Simulation simulation, Figures figures)
+            throws IOException, InterruptedException {
+        measure(simulation, figures, "long range", true);
         // As at a high rate, where so many blocks are too new for a day file.
-        measure(figures, "no day files", false);
+        measure(simulation, figures, "no day files", false);
     }
 
     /** Searches with empty caches, and again after two more hours. Checks both results. */
-    private static void measure(Figures figures, String name, boolean withDayFiles)
+    private static void measure(
+            Simulation simulation, Figures figures, String name, boolean withDayFiles)
             throws IOException, InterruptedException {
         LongRangeIncidents range = new LongRangeIncidents();
         range.kit.resultCacheBytes = 32 << 20;
@@ -81,6 +85,8 @@ final class LongRangeIncidents {
             }
             range.kit.publish();
             server.poll();
+            // Until its cached index catalog expires, the server would scan the new blocks.
+            simulation.advance(Duration.ofMinutes(1));
             assertThat(affected(search(server, 60, PERIODS + 1)))
                     .containsExactly(120L, 100L, 40L, 120L, 120L, 120L, 120L, 120L, 120L, 120L);
             work.record(name + ", incidents, after new blocks", server);

@@ -23,6 +23,8 @@ public final class Measurement {
         /** Writes the costs of this mode to {@link #COSTS}. */
         MONOLITHIC,
         MICROSERVICES,
+        /** Writes the costs of {@link GeneratedBlocks}. */
+        GENERATED_BLOCKS,
         /** Writes a few costs, and again to {@link #REGRESSED_COSTS} with {@link Regressions}. */
         REGRESSIONS
     }
@@ -72,6 +74,8 @@ public final class Measurement {
                         "-Duser.language=en",
                         "-Duser.country=US",
                         "-Dio.netty.jfr.enabled=false",
+                        // After five idle seconds, a server would allocate for a new connection.
+                        "-Dhttp.keepAlive.time.server=3600",
                         // These record stack traces at random, or by real time.
                         "-Dio.netty.leakDetection.level=disabled",
                         "-Dcom.linecorp.armeria.verboseExceptions=never")
@@ -88,7 +92,7 @@ public final class Measurement {
                             cause.printStackTrace();
                             System.exit(1);
                         });
-        Loader loader = new Loader();
+        Loader loader = new Loader(Plan.valueOf(arguments[0]));
         LongSupplier classLoading = loader.allocatedBytes::get;
         loader.loadClass(Measurement.class.getName())
                 .getMethod("run", String.class, Path.class, LongSupplier.class)
@@ -97,7 +101,8 @@ public final class Measurement {
     }
 
     /** Runs in the {@link Loader}. */
-    public static void run(String plan, Path folder, LongSupplier classLoading) throws IOException {
+    public static void run(String plan, Path folder, LongSupplier classLoading)
+            throws IOException, InterruptedException {
         Meter.exclude(classLoading);
         Figures figures = new Figures();
         switch (Plan.valueOf(plan)) {
@@ -113,6 +118,7 @@ public final class Measurement {
                 warmUp(Mode.MICROSERVICES, ALL_QUERIES);
                 measureNarrow(Mode.MICROSERVICES, ALL_QUERIES, figures);
             }
+            case GENERATED_BLOCKS -> GeneratedBlocks.measure(figures);
             case REGRESSIONS -> {
                 warmUp(Mode.MONOLITHIC, FEW_QUERIES);
                 measureNarrow(Mode.MONOLITHIC, FEW_QUERIES, figures);
@@ -161,8 +167,10 @@ public final class Measurement {
 
         final AtomicLong allocatedBytes = new AtomicLong();
 
-        Loader() throws ClassNotFoundException {
-            super(CostInterceptors.class, Regressions.class);
+        Loader(Plan plan) throws ClassNotFoundException {
+            super(
+                    CostInterceptors.class,
+                    plan == Plan.GENERATED_BLOCKS ? GeneratedBlocks.class : Regressions.class);
         }
 
         /**

@@ -72,8 +72,9 @@ final class RecentSpans implements RecentPartitions, JobRunner {
             throws IOException, InterruptedException, IngestBackpressureException {
         RecentSpans spans = new RecentSpans(folder, figures);
         JobRunner querier = TestQueriers.of(spans.kit.store, spans);
+        // With one worker, no two jobs can race to summarize the same slice.
         try (var _ = spans.store;
-                var _ = new LocalWorkers(spans.kit.queue, querier, 2, 2, 0);
+                var _ = new LocalWorkers(spans.kit.queue, querier, 1, 1, 0);
                 var _ = spans.kit.queue) {
             spans.receive(22);
             spans.countRequests("until now, first", 22);
