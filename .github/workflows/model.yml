@@ -22,3 +22,16 @@ jobs:
       - if: failure()
         uses: actions/upload-artifact@v4
         with: {name: model-test-log, path: tests/integration/target/model-*.log}
+
+  planted-bugs:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: 25, cache: maven}
+      - run: ./mvnw -B -q -DskipTests -P-train package
+      - run: tests/planted/run
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with: {name: planted-bugs-logs, path: target/planted-bugs/*/*/test.log}

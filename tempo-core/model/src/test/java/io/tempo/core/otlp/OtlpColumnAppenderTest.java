@@ -169,6 +169,18 @@ class OtlpColumnAppenderTest {
     }
 
     @Test
+    void timesBefore1970AreStoredAsZero() throws Exception {
+        Span.Builder span = span().toBuilder().setStartTimeUnixNano(-5_000).setEndTimeUnixNano(90);
+        SpanColumns early = append(0, span.build());
+        assertThat(early.spanStartNanos[0]).isZero();
+        assertThat(early.spanDurationNanos[0]).isEqualTo(90);
+
+        SpanColumns bothEarly = append(0, span.setEndTimeUnixNano(-4_000).build());
+        assertThat(bothEarly.spanStartNanos[0]).isZero();
+        assertThat(bothEarly.spanDurationNanos[0]).isZero();
+    }
+
+    @Test
     void textThatIsNotUtf8IsKeptAndAnsweredRepaired() throws Exception {
         byte[] request = request(span(Traces.attribute("key", "marker")));
         int at = new String(request, java.nio.charset.StandardCharsets.ISO_8859_1).indexOf("mark");
