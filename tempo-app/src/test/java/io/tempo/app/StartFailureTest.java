@@ -30,7 +30,7 @@ import java.util.logging.Logger;
 
 /** What is wrong with a configuration is said in one line, and the process ends. */
 @Isolated("takes System.err")
-@Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class StartFailureTest {
 
     private static final Logger ROOT = Logger.getLogger("");

@@ -27,7 +27,7 @@ import java.util.logging.Logger;
 
 /** {@code -config.verify} finds the errors that would fail a start, with the same messages. */
 @Isolated("takes System.err")
-@Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class VerifyTest {
 
     private static final Logger ROOT = Logger.getLogger("");

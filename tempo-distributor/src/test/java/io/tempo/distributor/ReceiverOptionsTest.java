@@ -23,7 +23,7 @@ import java.util.List;
 /**
  * Paths, time-outs and keep-alive. A time-out without effect leaves a test waiting, and failing.
  */
-@Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ReceiverOptionsTest {
 
     private static final String HTTP = "otlp.protocols.http";

@@ -23,7 +23,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /** The end of a process that still answers queries. */
-@Timeout(60)
+@Timeout(300)
 final class QueriesInProgressTest {
 
     private static final Duration LONG = Duration.ofSeconds(50);

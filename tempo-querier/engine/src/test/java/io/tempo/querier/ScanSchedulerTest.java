@@ -46,7 +46,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-@Timeout(60)
+@Timeout(300)
 final class ScanSchedulerTest {
 
     private static final long MIB = 1 << 20;

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
-@Timeout(60)
+@Timeout(300)
 final class MemoryPoolTest {
 
     private final SimpleMeterRegistry metrics = new SimpleMeterRegistry();

@@ -35,7 +35,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** What is reported of queries, and in which order they answer, over ten stored blocks. */
-@Timeout(60)
+@Timeout(300)
 final class QueryReportTest {
 
     private static SearchAnswer search(

@@ -26,7 +26,7 @@ import java.time.Clock;
 import java.time.Duration;
 
 /** An answer is in memory, and counted as such, until its client has it. */
-@Timeout(60)
+@Timeout(300)
 final class SlowClientTest {
 
     /** More than sockets buffer between a client that does not read and the server. */

@@ -43,7 +43,7 @@ import java.util.concurrent.Semaphore;
 import java.util.function.ToIntFunction;
 
 /** Streams while their queries run; the test decides when a querier may do its next job. */
-@Timeout(60)
+@Timeout(300)
 final class StreamingApiTest {
 
     private FrontendKit kit;

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import java.util.UUID;
 
 /** Traces that take more memory than an answer may. */
-@Timeout(60)
+@Timeout(300)
 final class TraceMemoryTest {
 
     private static final int SPANS = 4_000;

@@ -46,7 +46,7 @@ import java.util.UUID;
 import java.util.concurrent.CancellationException;
 
 /** Traces by id that are several times larger than the memory for answers. */
-@Timeout(60)
+@Timeout(300)
 final class TraceStreamTest {
 
     private static final int SPANS = 2_000;

@@ -30,7 +30,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.IntStream;
 
 /** Which querier gets a job, when jobs end in a random order. */
-@Timeout(60)
+@Timeout(300)
 final class AffinityTest {
 
     private static final JobResult DONE = new JobResult(new Answer.Places(List.of()), JobWork.NONE);

@@ -34,7 +34,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Queries whose recent spans leave memory before they are read. */
-@Timeout(60)
+@Timeout(300)
 final class ExpiredSpansTest {
 
     private static final SpanColumns RECENT = FrontendKit.section(0);

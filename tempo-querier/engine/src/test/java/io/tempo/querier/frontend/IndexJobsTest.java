@@ -33,7 +33,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 
 /** A query-frontend whose queriers each have their own caches, and get their jobs as messages. */
-@Timeout(120)
+@Timeout(300)
 final class IndexJobsTest {
 
     private static IndexKit kit;

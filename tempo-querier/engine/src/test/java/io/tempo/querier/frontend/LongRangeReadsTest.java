@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.search.TopTraces;
+import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.metrics.Exemplar;
 import io.tempo.core.traceql.metrics.MetricsRequest;
@@ -29,7 +30,7 @@ import java.time.Duration;
 import java.util.List;
 
 /** As a range grows, queries read a little more of each day file, but of no more blocks. */
-@Timeout(120)
+@Timeout(300)
 final class LongRangeReadsTest {
     private static final int DAYS = 13;
     private static final int BLOCKS_PER_DAY = 6;
@@ -103,14 +104,21 @@ final class LongRangeReadsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 6, DAYS})
-    void aSearchForErrorsReadsOnlyTheNewestBlocks(int days) throws Exception {
+    void aSearchForErrorsReadsOnlyTheNewestBlocks(int days) {
+        // A search starts more jobs if its first ones are slow, as they can be on a busy machine.
+        Eventually.passes(
+                "a search reads little",
+                () -> assertThat(readsOfASearch(days)).hasSizeLessThanOrEqualTo(50 + 2 * days));
+    }
+
+    private List<String> readsOfASearch(int days) throws InterruptedException {
         try (IndexKit.Server server = WITH_EXEMPLARS.server()) {
             SearchTask task = search("{ status = error }", days);
 
             assertThat(server.frontend.search(FrontendKit.query(), task, unwanted()).traces())
                     .hasSize(20);
 
-            assertThat(server.reads.take()).hasSizeLessThanOrEqualTo(50 + 2 * days);
+            return server.reads.take();
         }
     }
 

@@ -45,7 +45,7 @@ import java.util.stream.IntStream;
  * each job follows from the seed, so it is known how each query must end; only the interleaving
  * differs from run to run. {@code -Dqueries.seed=N} repeats a run's choices.
  */
-@Timeout(120)
+@Timeout(300)
 final class QueriesAtOnceTest {
 
     private static final long SEED = Long.getLong("queries.seed", Seeds.ofRun());

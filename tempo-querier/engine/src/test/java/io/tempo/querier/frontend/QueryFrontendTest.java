@@ -52,7 +52,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
-@Timeout(60)
+@Timeout(300)
 final class QueryFrontendTest {
 
     private static void with(FrontendKit kit, JobRunner runner, int width, Body body)

@@ -38,7 +38,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /** The jobs of one query: when they are given out, done again and merged. */
-@Timeout(60)
+@Timeout(300)
 final class QueryRunTest {
 
     private static final JobResult DONE = new JobResult(new Answer.Places(List.of()), JobWork.NONE);

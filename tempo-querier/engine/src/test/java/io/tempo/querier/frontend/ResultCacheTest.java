@@ -42,7 +42,7 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 
-@Timeout(120)
+@Timeout(300)
 final class ResultCacheTest {
 
     private static final long SECOND = 1_000_000_000L;

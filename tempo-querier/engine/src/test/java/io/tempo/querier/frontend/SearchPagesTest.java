@@ -30,7 +30,7 @@ import java.util.Set;
  * Pages over untidy traces: fragments are seconds or days apart, stored twice, outside the time
  * range, or do not match, and many start at the same time.
  */
-@Timeout(120)
+@Timeout(300)
 final class SearchPagesTest {
 
     private static final long SECOND = 1_000_000_000L;

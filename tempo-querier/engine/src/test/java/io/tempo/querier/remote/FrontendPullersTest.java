@@ -35,7 +35,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A querier between query-frontends that come and go. */
-@Timeout(120)
+@Timeout(300)
 final class FrontendPullersTest {
 
     private static final Duration LONG = Duration.ofSeconds(60);

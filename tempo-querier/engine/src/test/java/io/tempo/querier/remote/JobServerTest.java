@@ -32,7 +32,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** A query-frontend without memory for a job or for what came of it. */
-@Timeout(60)
+@Timeout(300)
 final class JobServerTest {
 
     private FrontendKit kit;

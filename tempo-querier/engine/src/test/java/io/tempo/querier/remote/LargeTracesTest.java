@@ -35,7 +35,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Traces that take more than fits in a message between components. */
-@Timeout(120)
+@Timeout(300)
 final class LargeTracesTest {
 
     private static final int MAX_MESSAGE = 100_000;

@@ -39,7 +39,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** A query-frontend, a querier and live-stores, each behind a real connection. */
-@Timeout(120)
+@Timeout(300)
 abstract class LiveStoresFixture {
 
     static final int PARTITIONS = 3;

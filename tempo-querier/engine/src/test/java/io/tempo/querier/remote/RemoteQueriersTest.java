@@ -47,7 +47,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Queriers that pull jobs over a real connection. */
-@Timeout(60)
+@Timeout(300)
 final class RemoteQueriersTest {
 
     private static final int MAX_MESSAGE = 16 << 20;

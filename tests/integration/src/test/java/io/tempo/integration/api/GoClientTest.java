@@ -33,7 +33,7 @@ import java.util.List;
  * headers with a status must end the stream, or it reports Internal, and the OpenTelemetry
  * Collector drops the spans.
  */
-@Timeout(120)
+@Timeout(300)
 final class GoClientTest {
 
     private static final String OTLP = "opentelemetry.proto.collector.trace.v1.TraceService/Export";

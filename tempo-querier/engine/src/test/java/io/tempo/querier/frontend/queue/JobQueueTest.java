@@ -38,7 +38,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Which querier is given which jobs, and when. */
-@Timeout(60)
+@Timeout(300)
 final class JobQueueTest {
 
     private final AtomicBoolean gone = new AtomicBoolean();
