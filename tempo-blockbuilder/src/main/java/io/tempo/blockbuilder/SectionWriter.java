@@ -197,8 +197,7 @@ final class SectionWriter {
             UUID id = section.blockId(tenant);
             if (store.has(tenant, id, BlockStore.COMPACTED_META)) {
                 store.objects().delete(BlockStore.key(tenant, id, BlockStore.META));
-            } else if (new DeletedBlocks(store.objects())
-                    .contains(tenant, id, Instant.ofEpochMilli(section.firstMillis()))) {
+            } else if (new DeletedBlocks(store.objects()).contains(tenant, id)) {
                 store.delete(tenant, id);
             }
         }

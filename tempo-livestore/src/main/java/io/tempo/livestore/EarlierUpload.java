@@ -24,8 +24,12 @@ enum EarlierUpload {
 
     /**
      * Asks the store, in the order of a block's life, and adds a block that it finds to the list.
+     *
+     * @param isInherited whether an earlier process wrote the block, perhaps with a wrong clock.
+     *     Others are looked up only among the recent deletions, since an outage leaves many of them
      */
-    static EarlierUpload find(LiveStore.Backend backend, TenantId tenant, BlockMeta local)
+    static EarlierUpload find(
+            LiveStore.Backend backend, TenantId tenant, BlockMeta local, boolean isInherited)
             throws IOException {
         UUID id = local.blockId();
         BlockStore store = backend.store();
@@ -45,8 +49,11 @@ enum EarlierUpload {
             backend.list().add(tenant, store.compactedMeta(tenant, id));
             return SUPERSEDES;
         }
-        return new DeletedBlocks(store.objects()).contains(tenant, id, local.startTime())
-                ? SUPERSEDES
-                : NONE;
+        DeletedBlocks deleted = new DeletedBlocks(store.objects());
+        boolean wasDeleted =
+                isInherited
+                        ? deleted.contains(tenant, id)
+                        : deleted.contains(tenant, id, local.startTime());
+        return wasDeleted ? SUPERSEDES : NONE;
     }
 }

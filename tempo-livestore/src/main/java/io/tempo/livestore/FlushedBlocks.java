@@ -6,17 +6,18 @@ import io.tempo.core.storage.ObjectStore;
 
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SequencedMap;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 
 /** The blocks that an incarnation has published lately, for its {@link Handover}. Thread-safe. */
 final class FlushedBlocks {
     private final ObjectStore store;
     private final UUID incarnation;
-    private final Duration kept;
+    private final Duration keptAfterCopy;
+    private final LongSupplier nanoTime;
 
     /** Oldest first. Guarded by itself, as is {@link #changes}. */
     private final SequencedMap<UUID, Flush> blocks = new LinkedHashMap<>();
@@ -27,27 +28,40 @@ final class FlushedBlocks {
     private long savedChanges = -1;
     private boolean complete;
 
-    private record Flush(TenantId tenant, Instant time) {}
+    private record Flush(TenantId tenant, long nanos) {}
 
     /**
      * An empty list.
      *
      * @param keptAfterCopy how long other instances may take to list a new block
+     * @param nanoTime as {@link System#nanoTime}
      */
-    FlushedBlocks(ObjectStore store, UUID incarnation, Duration keptAfterCopy) {
+    FlushedBlocks(
+            ObjectStore store, UUID incarnation, Duration keptAfterCopy, LongSupplier nanoTime) {
         this.store = store;
         this.incarnation = incarnation;
-        // Longer, so that a takeover also finds the blocks whose commit is still in the log.
-        this.kept = keptAfterCopy.multipliedBy(2);
+        this.keptAfterCopy = keptAfterCopy;
+        this.nanoTime = nanoTime;
     }
 
-    void add(TenantId tenant, UUID block, Instant now) {
+    void add(TenantId tenant, UUID block) {
+        // Longer, so that a takeover also finds the blocks whose commit is still in the log.
+        long kept = keptAfterCopy.multipliedBy(2).toNanos();
         synchronized (blocks) {
+            long now = nanoTime.getAsLong();
             blocks.put(block, new Flush(tenant, now));
-            while (blocks.firstEntry().getValue().time.isBefore(now.minus(kept))) {
+            while (now - blocks.firstEntry().getValue().nanos > kept) {
                 blocks.pollFirstEntry();
             }
             changes++;
+        }
+    }
+
+    /** Whether other instances may not have listed a block yet, by running time. */
+    boolean isRecent(UUID block) {
+        synchronized (blocks) {
+            Flush flush = blocks.get(block);
+            return flush != null && nanoTime.getAsLong() - flush.nanos < keptAfterCopy.toNanos();
         }
     }
 

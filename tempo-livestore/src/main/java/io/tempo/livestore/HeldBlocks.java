@@ -122,6 +122,12 @@ final class HeldBlocks {
         }
     }
 
+    /** See {@link LocalBlock#notAfter}. The caller holds the tenant's lock. */
+    void notAfter(Instant now) {
+        held.forEach(block -> block.notAfter(now));
+        letGo.forEach(block -> block.notAfter(now));
+    }
+
     // ---- letting go ----
 
     /** Shows a block to no new view. */

@@ -21,8 +21,11 @@ final class LocalBlock {
     private final BlockStore store;
     private final BlockMeta meta;
 
-    /** When it was written. */
-    final Instant completedAt;
+    /** When it was written; earlier if the clock has been set back since. */
+    volatile Instant completedAt;
+
+    /** The tenant's moment when it took the place of its segment, which never goes back. */
+    long completedMoment;
 
     /** The block in object storage that its spans are, or will be, in. */
     final UUID storedBlock;
@@ -59,8 +62,20 @@ final class LocalBlock {
         this.store = store;
         this.meta = meta;
         this.completedAt = completedAt;
+        this.completedMoment = completedAt.toEpochMilli();
         this.storedBlock = meta.blockId();
         this.section = Optional.empty();
+    }
+
+    /** Moves times that lie in the future to now, so that ages grow after the clock was set back. */
+    void notAfter(Instant now) {
+        completedAt = earlier(completedAt, now);
+        copiedAt = earlier(copiedAt, now);
+        letGoAt = earlier(letGoAt, now);
+    }
+
+    private static Instant earlier(Instant time, Instant limit) {
+        return time != null && time.isAfter(limit) ? limit : time;
     }
 
     BlockMeta meta() {

@@ -35,6 +35,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -80,6 +81,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
      * @param drainTime how long a shutdown waits for its blocks
      * @param parallelRequests of a takeover to the object store
      * @param timers false if a test calls the periodic tasks
+     * @param nanoTime as {@link System#nanoTime}
      */
     public record Options(
             PeersConfig.Log log,
@@ -88,7 +90,8 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
             LogPacing pacing,
             Duration drainTime,
             int parallelRequests,
-            boolean timers) {
+            boolean timers,
+            LongSupplier nanoTime) {
 
         /** The options of a server. */
         public Options(
@@ -100,7 +103,8 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
                     LogPacing.every(logInterval),
                     LiveStore.STOP_TIME,
                     PARALLEL_REQUESTS,
-                    true);
+                    true,
+                    System::nanoTime);
         }
     }
 
@@ -151,7 +155,8 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
                                         backend.store().objects(), id, options.pacing, metrics))
                         : Optional.empty();
         FlushedBlocks flushed =
-                new FlushedBlocks(backend.store().objects(), id, options.keptAfterCopy);
+                new FlushedBlocks(
+                        backend.store().objects(), id, options.keptAfterCopy, options.nanoTime);
         LiveStore store =
                 create(
                         inBucket ? settings.withWalPath(directory(id)) : settings,

@@ -14,8 +14,8 @@ import java.util.function.BooleanSupplier;
 /** Whether other instances query a live store, and where its log is. */
 sealed interface StoreMode {
 
-    /** Whether a redaction deletes a local block; its spans were all stored at {@code storedAt}. */
-    boolean purges(LocalBlock block, Instant storedAt);
+    /** Whether a redaction whose spans are all stored now has to delete a local block. */
+    boolean purges(LocalBlock block);
 
     /**
      * Whether a copied block is released now.
@@ -33,13 +33,13 @@ sealed interface StoreMode {
     default void commit(TenantId tenant, BlockMeta meta) throws IOException {}
 
     /** Called when a block is published, before its segment counts as stored. */
-    default void published(TenantId tenant, UUID block, Instant now) {}
+    default void published(TenantId tenant, UUID block) {}
 
     /** A single process. */
     record Alone() implements StoreMode {
         @Override
-        public boolean purges(LocalBlock block, Instant storedAt) {
-            return !block.completedAt.isAfter(storedAt);
+        public boolean purges(LocalBlock block) {
+            return true;
         }
 
         @Override
@@ -62,14 +62,14 @@ sealed interface StoreMode {
         BooleanSupplier mixedVersions();
 
         @Override
-        default void published(TenantId tenant, UUID block, Instant now) {
-            flushed().add(tenant, block, now);
+        default void published(TenantId tenant, UUID block) {
+            flushed().add(tenant, block);
         }
 
         /** Others may not know a block that was copied later; it has only later spans. */
         @Override
-        default boolean purges(LocalBlock block, Instant storedAt) {
-            return block.copiedAt != null && !block.copiedAt.isAfter(storedAt);
+        default boolean purges(LocalBlock block) {
+            return block.copiedAt != null;
         }
 
         @Override
@@ -78,7 +78,8 @@ sealed interface StoreMode {
             return (mixedVersions().getAsBoolean()
                             && block.meta().endTime().isBefore(now.minus(NAMED)))
                     || (block.completedAt.isBefore(oldest)
-                            && block.copiedAt.isBefore(now.minus(keptAfterCopy())));
+                            && block.copiedAt.isBefore(now.minus(keptAfterCopy()))
+                            && !flushed().isRecent(block.blockId()));
         }
     }
 

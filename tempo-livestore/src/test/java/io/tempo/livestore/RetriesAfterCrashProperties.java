@@ -205,7 +205,7 @@ class RetriesAfterCrashProperties {
     void aRetryIsRecognizedAfterARedactionHasDeletedItsBlockAndARestart() throws Exception {
         sendNew(new Random(1));
         completeBlock();
-        assertThat(kit.store.purge(TENANT, kit.clock.instant())).isEmpty();
+        assertThat(kit.store.purge(TENANT, kit.store.copies(TENANT))).isEmpty();
         kit.list = new BlockList(kit.clock); // the bucket no longer has the block
         for (int start = 0; start < 2; start++) {
             kit.abandon();

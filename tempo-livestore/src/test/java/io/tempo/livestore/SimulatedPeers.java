@@ -270,7 +270,7 @@ final class SimulatedPeers implements AutoCloseable {
         boolean paused;
         boolean dead;
 
-        private final MutableClock clock;
+        final MutableClock clock;
         private final BlockListPoller poller;
         private final TraceRouter router;
         private Duration polled = Duration.ZERO;
@@ -303,7 +303,8 @@ final class SimulatedPeers implements AutoCloseable {
                                     new LogPacing(Duration.ZERO, Duration.ZERO, Runnable::run, 1),
                                     LiveStoreKit.LONG,
                                     1,
-                                    false),
+                                    false,
+                                    () -> elapsed.toNanos()),
                             clock,
                             metrics);
             LongSupplier nanoTime = () -> origin + elapsed.toNanos();

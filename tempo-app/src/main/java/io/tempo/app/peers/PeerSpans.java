@@ -1,5 +1,7 @@
 package io.tempo.app.peers;
 
+import com.google.common.base.Suppliers;
+
 import io.tempo.backend.redaction.Instances;
 import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.core.config.PeersConfig;
@@ -11,13 +13,11 @@ import io.tempo.livestore.LiveStore;
 import io.tempo.livestore.PeerLiveStore;
 
 import java.io.IOException;
-import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Recent spans of an instance among peers. Each running instance reports its own to a redaction;
@@ -27,9 +27,6 @@ public final class PeerSpans implements RecentSpans {
     private final Peer peer;
     private final PeerLiveStore store;
     private final Function<LiveStore, RecentSpans> spansOf;
-
-    /** For each redaction in progress, whether the log's records from before it are deleted. */
-    private final Map<Instant, BooleanSupplier> logPurges = new HashMap<>();
 
     private LiveStore liveStore;
     private RecentSpans own;
@@ -66,20 +63,25 @@ public final class PeerSpans implements RecentSpans {
     }
 
     @Override
-    public synchronized Optional<String> purge(TenantId tenant, Instant storedAt)
-            throws IOException {
-        Optional<String> local = own().purge(tenant, storedAt);
-        if (local.isPresent()) {
-            return local;
-        }
-        if (!logPurges.computeIfAbsent(storedAt, _ -> store.purgeLog()).getAsBoolean()) {
+    public Copies copies(TenantId tenant) throws IOException {
+        RecentSpans incarnation = own();
+        Copies blocks = incarnation.copies(tenant);
+        Supplier<BooleanSupplier> logPurge = Suppliers.memoize(store::purgeLog);
+        return () -> {
+            // A later incarnation has deleted the folder of this one.
+            Optional<String> local = own().equals(incarnation) ? blocks.purge() : Optional.empty();
+            return local.isPresent() ? local : purgeLogs(logPurge.get());
+        };
+    }
+
+    private Optional<String> purgeLogs(BooleanSupplier isOwnLogTrimmed) throws IOException {
+        if (!isOwnLogTrimmed.getAsBoolean()) {
             return Optional.of("the log in " + Peer.FOLDER + "log/ has not been trimmed yet");
         }
         if (!peer.areAllRunning()) {
             return Optional.of("an instance is missing; see /status/peers");
         }
         store.purgeLeftovers();
-        logPurges.remove(storedAt);
         return Optional.empty();
     }
 

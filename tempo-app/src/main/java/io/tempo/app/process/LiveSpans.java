@@ -4,11 +4,9 @@ import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.core.model.TenantId;
 import io.tempo.livestore.LiveStore;
 
-import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.HashSet;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -55,10 +53,13 @@ final class LiveSpans implements RecentSpans {
     }
 
     @Override
-    public Optional<String> purge(TenantId tenant, Instant storedAt) throws IOException {
-        return liveStore
-                .purge(tenant, storedAt)
-                .map(path -> "the live-store still has " + path + "; if it is damaged, delete it");
+    public Copies copies(TenantId tenant) {
+        Set<UUID> blocks = liveStore.copies(tenant);
+        return () -> liveStore.purge(tenant, blocks).map(LiveSpans::describeLeftover);
+    }
+
+    private static String describeLeftover(Path path) {
+        return "the live-store still has " + path + "; if it is damaged, delete it";
     }
 
     private synchronized boolean isDue() {

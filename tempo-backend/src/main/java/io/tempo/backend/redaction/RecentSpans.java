@@ -3,7 +3,6 @@ package io.tempo.backend.redaction;
 import io.tempo.core.model.TenantId;
 
 import java.io.IOException;
-import java.time.Instant;
 import java.util.Optional;
 
 /** Spans that were received recently and exist outside the stored blocks. Thread-safe. */
@@ -38,16 +37,26 @@ public interface RecentSpans {
      */
     boolean areStored(TenantId tenant, String mark) throws IOException;
 
+    /** This process's own copies of some spans that are in stored blocks. For one thread. */
+    interface Copies {
+        /**
+         * Deletes them. It is called once all processes know these blocks, and again until nothing
+         * is left.
+         *
+         * @return a description of the files that are left; empty if there are none
+         * @throws IOException if a file cannot be deleted
+         */
+        Optional<String> purge() throws IOException;
+    }
+
     /**
-     * Deletes this process's own copies of a tenant's spans that are in stored blocks. It is called
-     * once all processes know these blocks, and again until nothing is left.
+     * The copies that this process has of a tenant's spans now, when {@link #areStored} has just
+     * become true. Later spans may stay.
      *
-     * @param storedAt when {@link #areStored} was first true; later spans may stay
-     * @return a description of the files that are left; empty if there are none
-     * @throws IOException if a file cannot be deleted
+     * @throws IOException if they cannot be determined now
      */
-    default Optional<String> purge(TenantId tenant, Instant storedAt) throws IOException {
-        return Optional.empty();
+    default Copies copies(TenantId tenant) throws IOException {
+        return Optional::empty;
     }
 
     /** The instances that each have recent spans; empty without {@code peers.enabled}. */

@@ -34,6 +34,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -472,8 +473,8 @@ class RedactionTest {
         }
 
         @Override
-        public Optional<String> purge(TenantId tenant, Instant storedAt) {
-            return files;
+        public Copies copies(TenantId tenant) {
+            return () -> files;
         }
     }
 

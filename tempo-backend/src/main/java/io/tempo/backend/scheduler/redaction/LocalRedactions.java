@@ -68,7 +68,10 @@ public final class LocalRedactions {
 
     private static final class Progress {
         String mark;
-        Instant storedAt;
+
+        /** Null until the spans before the mark are stored. */
+        RecentSpans.Copies copies;
+
         boolean purged;
         Instant refreshed;
     }
@@ -92,17 +95,17 @@ public final class LocalRedactions {
             if (own.mark == null) {
                 own.mark = recent.mark(redaction.tenant());
             }
-            if (own.storedAt == null && recent.areStored(redaction.tenant(), own.mark)) {
-                own.storedAt = context.clocks().now();
+            if (own.copies == null && recent.areStored(redaction.tenant(), own.mark)) {
+                own.copies = recent.copies(redaction.tenant());
             }
-            if (own.storedAt != null && !own.purged && redaction.hidden() != null) {
-                obstacle = recent.purge(redaction.tenant(), own.storedAt).orElse(null);
+            if (own.copies != null && !own.purged && redaction.hidden() != null) {
+                obstacle = own.copies.purge().orElse(null);
                 own.purged = obstacle == null;
             }
         } catch (IOException e) {
             obstacle = String.valueOf(FileFailure.describe(e));
         }
-        return new Report(own.storedAt != null, own.refreshed, own.purged, obstacle);
+        return new Report(own.copies != null, own.refreshed, own.purged, obstacle);
     }
 
     /** Adds this process to the shared state, if it is not there. */

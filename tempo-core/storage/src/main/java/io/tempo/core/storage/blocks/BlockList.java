@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -41,6 +42,10 @@ public final class BlockList {
     private static final Duration REMEMBERED = Duration.ofHours(1);
 
     private final Clock clock;
+
+    /** Numbers the changes. The wall clock cannot order them, since it may be set back. */
+    private final AtomicLong changeCount = new AtomicLong();
+
     private final Map<TenantId, State> tenants = new ConcurrentHashMap<>();
     private final List<Consumer<Set<TenantId>>> removalListeners = new CopyOnWriteArrayList<>();
 
@@ -74,8 +79,8 @@ public final class BlockList {
     }
 
     /**
-     * Blocks with changes that are applied when the blocks are next read. Applying visits all blocks,
-     * and retention can expire or restore thousands of them one by one.
+     * Blocks with changes that are applied when the blocks are next read. Applying visits all
+     * blocks, and retention can expire or restore thousands of them one by one.
      */
     private static final class Snapshot {
         private TenantBlocks blocks;
@@ -99,17 +104,22 @@ public final class BlockList {
         }
     }
 
+    /**
+     * @param time only decides how long a change is remembered after a poll has seen it
+     */
     private record Change(
+            long number,
             Instant time,
             List<BlockMeta> added,
             Set<UUID> removed,
             List<CompactedBlock> compacted,
             Set<UUID> compactedRemoved) {
 
-        Change notAfter(Instant limit) {
-            return time.isAfter(limit)
-                    ? new Change(limit, added, removed, compacted, compactedRemoved)
-                    : this;
+        /** Without the added blocks that a later poll no longer found. */
+        Change confirmedBy(TenantBlocks polled) {
+            List<BlockMeta> live =
+                    added.stream().filter(meta -> polled.isLive(meta.blockId())).toList();
+            return new Change(number, time, live, removed, compacted, compactedRemoved);
         }
     }
 
@@ -161,7 +171,8 @@ public final class BlockList {
         for (TenantBlocks.Overlap both : state.blocks().overlaps()) {
             missing.add(
                     "the spans of block %s count twice until blocks %s and %s are compacted"
-                            .formatted(both.input(), both.first().blockId(), both.second().blockId()));
+                            .formatted(
+                                    both.input(), both.first().blockId(), both.second().blockId()));
         }
         if (current != null) {
             Optional<String> outdated = current.missing(tenant, clock.instant());
@@ -228,51 +239,56 @@ public final class BlockList {
             Collection<UUID> removed,
             Collection<CompactedBlock> compacted,
             Collection<UUID> compactedRemoved) {
-        Change change =
-                new Change(
-                        clock.instant(),
-                        List.copyOf(added),
-                        Set.copyOf(removed),
-                        List.copyOf(compacted),
-                        Set.copyOf(compactedRemoved));
         change(
                 tenant,
                 (t, state) -> {
+                    Change change =
+                            new Change(
+                                    changeCount.incrementAndGet(),
+                                    clock.instant(),
+                                    List.copyOf(added),
+                                    Set.copyOf(removed),
+                                    List.copyOf(compacted),
+                                    Set.copyOf(compactedRemoved));
                     State before = state == null ? State.NONE : state;
-                    List<Change> changes = new ArrayList<>();
-                    // After the clock was set back, a poll would reapply old changes but not this.
-                    before.changes.forEach(earlier -> changes.add(earlier.notAfter(change.time)));
+                    List<Change> changes = new ArrayList<>(before.changes);
                     changes.add(change);
                     return new State(
-                            before.snapshot.with(change),
-                            before.damaged,
-                            List.copyOf(changes));
+                            before.snapshot.with(change), before.damaged, List.copyOf(changes));
                 });
+    }
+
+    /** How many changes this process has made so far; a listing that begins now sees them all. */
+    long changeCount() {
+        return changeCount.get();
     }
 
     /**
      * Takes the result of a poll.
      *
      * @param damaged what is wrong with blocks that are not in the result, one text each
-     * @param asOf the result has seen all changes made before; own changes since then are applied
-     *     to it
+     * @param seenChanges the {@link #changeCount} up to which the result has seen the own changes;
+     *     later ones are applied to it
      */
-    void polled(TenantId tenant, TenantBlocks result, List<String> damaged, Instant asOf) {
+    void polled(TenantId tenant, TenantBlocks result, List<String> damaged, long seenChanges) {
+        Instant time = clock.instant();
         change(
                 tenant,
                 (t, state) -> {
                     List<Change> remembered = new ArrayList<>();
                     List<Change> since = new ArrayList<>();
                     for (Change change : state == null ? List.<Change>of() : state.changes) {
-                        if (!change.time.isBefore(asOf.minus(REMEMBERED))) {
+                        if (change.number > seenChanges) {
                             remembered.add(change);
-                        }
-                        if (!change.time.isBefore(asOf)) {
                             since.add(change);
+                        } else if (Duration.between(change.time, time).abs().compareTo(REMEMBERED)
+                                <= 0) {
+                            remembered.add(change.confirmedBy(result));
                         }
                     }
                     State now =
-                            new State(new Snapshot(result, since), damaged, List.copyOf(remembered));
+                            new State(
+                                    new Snapshot(result, since), damaged, List.copyOf(remembered));
                     return now.hasBlocks() || !remembered.isEmpty() ? now : null;
                 });
     }

@@ -145,7 +145,9 @@ public final class BlockListPoller implements AutoCloseable {
 
     /** Why the last periodic poll failed; empty if it did not. */
     public Optional<String> problem() {
-        return task.problem().or(() -> denied.values().stream().findAny()).map(reason -> "the blocks cannot be listed: " + reason);
+        return task.problem()
+                .or(() -> denied.values().stream().findAny())
+                .map(reason -> "the blocks cannot be listed: " + reason);
     }
 
     /**
@@ -154,9 +156,14 @@ public final class BlockListPoller implements AutoCloseable {
      * @throws IOException if the tenants cannot be listed, or too many of them failed; nothing has
      *     changed then
      */
-    public synchronized void poll() throws IOException {
+    public void poll() throws IOException {
+        poll(buildsIndex);
+    }
+
+    private synchronized void poll(Predicate<TenantId> lists) throws IOException {
+        ages = ages.notAfter(clock.instant());
         try {
-            pollTenants();
+            pollTenants(lists);
             failures = 0;
             polledOnce = true;
         } catch (IOException | RuntimeException | Error e) {
@@ -171,10 +178,11 @@ public final class BlockListPoller implements AutoCloseable {
 
     /**
      * As {@link #poll}, when blocks are known to have been added that no other source of answers
-     * has. The list of a tenant that fails is reported as incomplete at once.
+     * has. It lists the blocks, since an index may be older than these. The list of a tenant that
+     * fails is reported as incomplete at once.
      */
     public synchronized void pollForNewBlocks() throws IOException {
-        poll();
+        poll(_ -> true);
         ages = ages.distrustingFailed();
         list.aged(ages);
     }
@@ -224,7 +232,7 @@ public final class BlockListPoller implements AutoCloseable {
         list.update(tenant, added, before, now.compacted(), before);
     }
 
-    private void pollTenants() throws IOException {
+    private void pollTenants(Predicate<TenantId> lists) throws IOException {
         Timer.Sample sample = Timer.start();
         Instant began = clock.instant();
         lastAttempt = began;
@@ -236,7 +244,7 @@ public final class BlockListPoller implements AutoCloseable {
                 tenants,
                 settings.tenantConcurrency(),
                 tenant -> {
-                    TenantPoll.Result result = pollTenant(tenant);
+                    TenantPoll.Result result = pollTenant(tenant, lists.test(tenant));
                     if (result != null) {
                         results.put(tenant, result);
                     }
@@ -262,7 +270,7 @@ public final class BlockListPoller implements AutoCloseable {
     }
 
     private void take(TenantId tenant, TenantPoll.Result result) {
-        list.polled(tenant, result.blocks(), result.damaged(), result.asOf());
+        list.polled(tenant, result.blocks(), result.damaged(), result.seenChanges());
         metrics.length(tenant, list.blocks(tenant).live().size());
     }
 
@@ -274,10 +282,10 @@ public final class BlockListPoller implements AutoCloseable {
     }
 
     /** Null if the tenant failed for good. */
-    private TenantPoll.Result pollTenant(TenantId tenant) {
+    private TenantPoll.Result pollTenant(TenantId tenant, boolean lists) {
         for (int attempt = 0; ; attempt++) {
             try {
-                return tenantPoll.poll(tenant, buildsIndex.test(tenant));
+                return tenantPoll.poll(tenant, lists);
             } catch (IOException | RuntimeException e) {
                 if (closed) {
                     return null;
@@ -299,7 +307,10 @@ public final class BlockListPoller implements AutoCloseable {
                             e);
                     return null;
                 }
-                LOG.warn("polling tenant {} failed, trying again: {}", tenant, FileFailure.describe(e));
+                LOG.warn(
+                        "polling tenant {} failed, trying again: {}",
+                        tenant,
+                        FileFailure.describe(e));
             }
         }
     }

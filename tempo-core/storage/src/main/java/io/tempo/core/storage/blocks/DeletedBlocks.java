@@ -44,6 +44,11 @@ public record DeletedBlocks(ObjectStore objects) {
         }
     }
 
+    /** Whether a block was deleted, whatever the clocks showed. Reads up to 90 objects. */
+    public boolean contains(TenantId tenant, UUID block) throws IOException {
+        return contains(tenant, block, Instant.EPOCH);
+    }
+
     /** Whether a block was deleted. Reads one object for each day since the block's start. */
     public boolean contains(TenantId tenant, UUID block, Instant start) throws IOException {
         for (ObjectInfo day : objects.list(folder(tenant))) {

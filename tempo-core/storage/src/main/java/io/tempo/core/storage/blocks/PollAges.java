@@ -54,6 +54,13 @@ record PollAges(Duration reliable, Instant last, Map<TenantId, Instant> failing)
         return new PollAges(reliable, last, Map.copyOf(unknown));
     }
 
+    /** After the clock was set back, polls would count as recent until it has caught up. */
+    PollAges notAfter(Instant now) {
+        Map<TenantId, Instant> limited = new HashMap<>(failing);
+        limited.replaceAll((_, time) -> time.isAfter(now) ? now : time);
+        return new PollAges(reliable, last.isAfter(now) ? now : last, Map.copyOf(limited));
+    }
+
     private Instant last(TenantId tenant) {
         return failing.getOrDefault(tenant, last);
     }

@@ -56,8 +56,8 @@ final class TenantPoll {
     private final Clock clock;
     private final PollMetrics metrics;
 
-    /** When the index of each tenant was made that this process has read or written last. */
-    private final Map<TenantId, Instant> indexes = new ConcurrentHashMap<>();
+    /** The index of each tenant that this process has read or written last. */
+    private final Map<TenantId, SeenIndex> indexes = new ConcurrentHashMap<>();
 
     private volatile boolean startsFromFreshIndexes;
 
@@ -68,9 +68,31 @@ final class TenantPoll {
      * What was found.
      *
      * @param damaged what is wrong with blocks that had to be left out, one text each
-     * @param asOf all changes made before are in it
+     * @param seenChanges the {@link BlockList#changeCount} up to which own changes are in it
      */
-    record Result(TenantBlocks blocks, List<String> damaged, Instant asOf) {}
+    record Result(TenantBlocks blocks, List<String> damaged, long seenChanges) {}
+
+    /**
+     * Tells which own changes an index reflects, without comparing the clocks of two machines. An
+     * index was listed after the one before it was written, and that one was written after this
+     * process last read the third newest. So it has the changes that preceded this read.
+     *
+     * @param createdAt only identifies the index
+     * @param atRead the {@link BlockList#changeCount} before it was last read
+     * @param atPreviousRead the same for the index before it
+     * @param seenChanges the same for the one before that
+     */
+    private record SeenIndex(
+            Instant createdAt, long atRead, long atPreviousRead, long seenChanges) {
+
+        static final SeenIndex NONE = new SeenIndex(Instant.MIN, 0, 0, 0);
+
+        SeenIndex next(Instant created, long changeCount) {
+            return created.equals(createdAt)
+                    ? new SeenIndex(created, changeCount, atPreviousRead, seenChanges)
+                    : new SeenIndex(created, changeCount, atRead, atPreviousRead);
+        }
+    }
 
     /** What several threads find. */
     private static final class Found {
@@ -104,16 +126,16 @@ final class TenantPoll {
         TenantIndex stored = null;
         if (!builds) {
             try {
-                Instant before = indexes.get(tenant);
+                SeenIndex before = indexes.get(tenant);
                 stored = readIndex(tenant);
                 boolean isCurrent =
-                        before == null ? replacesFirstListing(stored) : !before.equals(stored.createdAt());
+                        before == null
+                                ? replacesFirstListing(stored)
+                                : !before.createdAt.equals(stored.createdAt());
                 if (isCurrent || !settings.fallback()) {
-                    // Its writer stamped it after listing the blocks; a listing takes at most about
-                    // an interval.
-                    Instant asOf = stored.createdAt().minus(settings.interval());
                     takenFromIndex.add(tenant);
-                    return new Result(stored.blocks(), stored.damaged(), asOf);
+                    return new Result(
+                            stored.blocks(), stored.damaged(), indexes.get(tenant).seenChanges);
                 }
                 metrics.builder(tenant, true);
             } catch (IOException e) {
@@ -129,8 +151,9 @@ final class TenantPoll {
                                 FileFailure.describe(e));
             }
         }
+        Instant began = clock.instant();
         Result found = list(tenant, stored);
-        tidyUp(tenant, new TenantIndex(found.asOf, found.blocks, found.damaged));
+        tidyUp(tenant, new TenantIndex(began, found.blocks, found.damaged), found.seenChanges);
         return found;
     }
 
@@ -148,15 +171,22 @@ final class TenantPoll {
     }
 
     private TenantIndex readIndex(TenantId tenant) throws IOException {
+        long changeCount = list.changeCount();
         TenantIndex index = store.readIndex(tenant);
         Instant oldest = clock.instant().minus(settings.staleTenantIndex());
         if (!settings.staleTenantIndex().isZero() && index.createdAt().isBefore(oldest)) {
             throw new IOException(
                     "the index of tenant " + tenant + " is stale: made at " + index.createdAt());
         }
-        indexes.put(tenant, index.createdAt());
-        metrics.index(tenant, index.createdAt());
+        remember(tenant, index, changeCount);
         return index;
+    }
+
+    private void remember(TenantId tenant, TenantIndex index, long changeCount) {
+        indexes.put(
+                tenant,
+                indexes.getOrDefault(tenant, SeenIndex.NONE).next(index.createdAt(), changeCount));
+        metrics.index(tenant, index.createdAt());
     }
 
     /**
@@ -173,6 +203,7 @@ final class TenantPoll {
         TenantBlocks known = list.blocks(tenant);
         for (int listing = 1; ; listing++) {
             Instant before = clock.instant();
+            long changeCount = list.changeCount();
             TenantListing objects = TenantListing.of(store.objects(), tenant);
             BlockStore.BlockIds ids = objects.ids();
             StrandedBlocks stranded = new StrandedBlocks(objects);
@@ -196,7 +227,7 @@ final class TenantPoll {
                             "block %s is left out until the backend-scheduler restores it: its meta or its successor was lost"
                                     .formatted(block.blockId()));
                 }
-                return new Result(blocks, List.copyOf(found.damaged), before);
+                return new Result(blocks, List.copyOf(found.damaged), changeCount);
             }
             known = blocks;
         }
@@ -263,14 +294,16 @@ final class TenantPoll {
     }
 
     /** What is done for others: where it fails, what was found is as true. */
-    private void tidyUp(TenantId tenant, TenantIndex found) {
+    private void tidyUp(TenantId tenant, TenantIndex found, long changeCount) {
         try {
             store.writeIndex(tenant, found);
-            indexes.put(tenant, found.createdAt());
-            metrics.index(tenant, found.createdAt());
+            remember(tenant, found, changeCount);
         } catch (IOException e) {
             metrics.indexError(tenant);
-            LOG.warn("the index of tenant {} could not be written: {}", tenant, FileFailure.describe(e));
+            LOG.warn(
+                    "the index of tenant {} could not be written: {}",
+                    tenant,
+                    FileFailure.describe(e));
         }
         if (found.blocks().isEmpty() && settings.deleteEmptyTenants()) {
             try {
@@ -284,13 +317,19 @@ final class TenantPoll {
         }
     }
 
-    private Found metas(TenantId tenant, BlockStore.BlockIds ids, TenantBlocks known, Map<UUID, BlockMeta> indexed)
+    private Found metas(
+            TenantId tenant,
+            BlockStore.BlockIds ids,
+            TenantBlocks known,
+            Map<UUID, BlockMeta> indexed)
             throws IOException {
         Map<UUID, BlockMeta> knownLive = new HashMap<>(indexed);
         known.live().forEach(meta -> knownLive.put(meta.blockId(), meta));
         known.unmarked().forEach(meta -> knownLive.put(meta.blockId(), meta));
         if (takenFromIndex.contains(tenant) || !indexed.isEmpty()) {
-            knownLive.values().removeIf(meta -> ids.live().contains(meta.blockId()) && mayLackRange(meta));
+            knownLive
+                    .values()
+                    .removeIf(meta -> ids.live().contains(meta.blockId()) && mayLackRange(meta));
         }
         Map<UUID, CompactedBlock> knownCompacted = new HashMap<>();
         for (CompactedBlock block : known.compacted()) {
@@ -338,8 +377,8 @@ final class TenantPoll {
 
     /**
      * An old block that turns up may be a deleted input that was put back from a backup. The known
-     * meta of its successor has {@linkplain #forgetDeleted forgotten} it, so the metas of all blocks
-     * that could be that successor are read again.
+     * meta of its successor has {@linkplain #forgetDeleted forgotten} it, so the metas of all
+     * blocks that could be that successor are read again.
      */
     private void rereadSuccessors(TenantId tenant, Set<UUID> justRead, Found found)
             throws IOException {
@@ -354,13 +393,18 @@ final class TenantPoll {
         }
         NavigableMap<Instant, List<BlockMeta>> byStart =
                 old.stream()
-                        .collect(Collectors.groupingBy(BlockMeta::startTime, TreeMap::new, Collectors.toList()));
+                        .collect(
+                                Collectors.groupingBy(
+                                        BlockMeta::startTime, TreeMap::new, Collectors.toList()));
         List<Integer> positions = new ArrayList<>();
         for (int i = 0; i < found.live.size(); i++) {
             BlockMeta meta = found.live.get(i);
             if (!justRead.contains(meta.blockId())
                     && !meta.startTime().isAfter(meta.endTime())
-                    && byStart.subMap(meta.startTime(), true, meta.endTime(), true).values().stream()
+                    && byStart
+                            .subMap(meta.startTime(), true, meta.endTime(), true)
+                            .values()
+                            .stream()
                             .flatMap(List::stream)
                             .anyMatch(input -> mayReplace(meta, input))) {
                 positions.add(i);
@@ -373,7 +417,10 @@ final class TenantPoll {
                     try {
                         found.live.set(i, store.meta(tenant, found.live.get(i).blockId()));
                     } catch (NoSuchObjectException | DamagedBlockException e) {
-                        LOG.debug("keeping a known meta of tenant {}: {}", tenant, FileFailure.describe(e));
+                        LOG.debug(
+                                "keeping a known meta of tenant {}: {}",
+                                tenant,
+                                FileFailure.describe(e));
                     }
                 });
     }

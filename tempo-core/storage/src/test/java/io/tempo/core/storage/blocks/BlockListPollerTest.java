@@ -28,6 +28,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
@@ -64,6 +65,85 @@ class BlockListPollerTest {
         assertThat(list.blocks(B).live()).containsExactly(other);
         assertThat(registry.get("tempodb_blocklist_length").tag("tenant", "a").gauge().value())
                 .isEqualTo(1);
+    }
+
+    @Test
+    void anOwnBlockThatWasDeletedStaysOutAfterTheClockWasSetBack() throws IOException {
+        BlockMeta own = put(A);
+        list.add(A, own);
+        clock.advance(Duration.ofHours(-2));
+        store.delete(A, own.blockId());
+
+        poller.poll();
+
+        assertThat(list.blocks(A).live()).isEmpty();
+    }
+
+    @Test
+    void aBlockAddedDuringAListingStaysAlthoughTheClockIsSetBack() throws IOException {
+        put(A);
+        BlockMeta late = TenantIndexProperties.meta(new Random(1));
+        objects.failWhen(
+                (operation, _) -> {
+                    if (operation.equals("get")) {
+                        clock.advance(Duration.ofHours(-2));
+                        list.add(A, late);
+                    }
+                });
+
+        poller.poll();
+
+        assertThat(list.blocks(A).live()).contains(late);
+    }
+
+    @Test
+    void anIndexFromAClockThatIsAheadHidesNoOwnBlock() throws IOException {
+        BlockMeta old = put(A);
+        BlockMeta own = put(A);
+        BlockListPoller reader = poller(TestBlocks.DEFAULT_POLLING, false);
+        list.add(A, own);
+        reader.poll();
+        TenantBlocks listedEarlier = new TenantBlocks(List.of(old), List.of());
+        store.writeIndex(A, new TenantIndex(clock.instant().plusSeconds(1800), listedEarlier));
+
+        reader.poll();
+
+        assertThat(list.blocks(A).live()).containsExactlyInAnyOrder(old, own);
+    }
+
+    @Test
+    void anIndexBringsBackNoOwnBlockThatARefreshFoundDeleted() throws IOException {
+        BlockMeta kept = put(A);
+        BlockMeta own = put(A);
+        BlockListPoller reader = poller(TestBlocks.DEFAULT_POLLING, false);
+        reader.poll();
+        list.add(A, own);
+        store.delete(A, own.blockId());
+        TenantBlocks left = new TenantBlocks(List.of(kept), List.of());
+        store.writeIndex(A, new TenantIndex(clock.instant().plusSeconds(1), left));
+
+        reader.pollForNewBlocks();
+        assertThat(list.blocks(A).live()).containsExactly(kept);
+
+        store.writeIndex(A, new TenantIndex(clock.instant().plusSeconds(2), left));
+        reader.poll();
+        assertThat(list.blocks(A).live()).containsExactly(kept);
+    }
+
+    @Test
+    void aListThatCannotBePolledBecomesIncompleteAfterTheClockWasSetBack() throws IOException {
+        put(A);
+        poller.poll();
+        clock.advance(Duration.ofDays(-2));
+        objects.failWhen(
+                (_, _) -> {
+                    throw new IOException("unreachable");
+                });
+
+        assertThatThrownBy(poller::poll).isInstanceOf(IOException.class);
+        clock.advance(Duration.ofHours(1));
+
+        assertThat(list.known(A).missing()).isNotEmpty();
     }
 
     @Test
@@ -387,7 +467,7 @@ class BlockListPollerTest {
         reader.poll();
         clock.advance(TestBlocks.DEFAULT_POLLING.interval());
         poller.poll();
-        list.polled(A, TenantBlocks.NONE, List.of(), clock.instant());
+        list.polled(A, TenantBlocks.NONE, List.of(), list.changeCount());
         objects.failWhen(
                 (operation, key) -> {
                     if (operation.equals("list") && key.equals("a/")) {

@@ -45,10 +45,15 @@ class BlockListTest {
 
     @Test
     void changesWithoutAReadBetweenThemApplyInOrder() {
-        list.polled(TENANT, live(a, b), List.of(), clock.instant());
+        list.polled(TENANT, live(a, b), List.of(), list.changeCount());
         TenantBlocks before = list.blocks(TENANT);
         CompactedBlock expired = new CompactedBlock(b, clock.instant());
-        list.update(TENANT, List.of(), Set.of(), List.of(new CompactedBlock(a, clock.instant())), Set.of());
+        list.update(
+                TENANT,
+                List.of(),
+                Set.of(),
+                List.of(new CompactedBlock(a, clock.instant())),
+                Set.of());
         list.update(TENANT, List.of(), Set.of(), List.of(expired), Set.of());
         list.update(TENANT, List.of(), Set.of(), List.of(), Set.of(a.blockId()));
         list.add(TENANT, a);
@@ -60,7 +65,7 @@ class BlockListTest {
 
     @Test
     void aBlockAddedWhileAPollRanIsNotLost() {
-        Instant pollBegan = clock.instant();
+        long pollBegan = list.changeCount();
         clock.advance(Duration.ofSeconds(1));
         list.add(TENANT, b);
         list.polled(TENANT, live(a), List.of(), pollBegan);
@@ -69,8 +74,8 @@ class BlockListTest {
 
     @Test
     void aBlockRemovedWhileAPollRanDoesNotComeBack() {
-        list.polled(TENANT, live(a, b), List.of(), clock.instant());
-        Instant pollBegan = clock.instant();
+        list.polled(TENANT, live(a, b), List.of(), list.changeCount());
+        long pollBegan = list.changeCount();
         clock.advance(Duration.ofSeconds(1));
         list.update(TENANT, List.of(), Set.of(a.blockId()), List.of(), Set.of());
         list.polled(TENANT, live(a, b), List.of(), pollBegan);
@@ -83,7 +88,7 @@ class BlockListTest {
         clock.advance(Duration.ofDays(-700));
         list.add(TENANT, a);
         clock.advance(Duration.ofSeconds(1));
-        list.polled(TENANT, live(a), List.of(), clock.instant());
+        list.polled(TENANT, live(a), List.of(), list.changeCount());
         assertThat(list.blocks(TENANT).live()).containsExactly(a);
     }
 
@@ -91,10 +96,10 @@ class BlockListTest {
     void whatAPollHasSeenIsBelieved() {
         list.add(TENANT, a);
         clock.advance(Duration.ofSeconds(1));
-        list.polled(TENANT, live(b), List.of(), clock.instant());
+        list.polled(TENANT, live(b), List.of(), list.changeCount());
         assertThat(list.blocks(TENANT).live()).containsExactly(b);
         clock.advance(Duration.ofSeconds(1));
-        list.polled(TENANT, TenantBlocks.NONE, List.of(), clock.instant());
+        list.polled(TENANT, TenantBlocks.NONE, List.of(), list.changeCount());
         assertThat(list.tenants()).isEmpty();
     }
 
@@ -112,11 +117,11 @@ class BlockListTest {
 
     @Test
     void anOwnBlockIsNotLostIfALaterPollHasSeenLess() {
-        Instant early = clock.instant();
+        long early = list.changeCount();
         clock.advance(Duration.ofSeconds(1));
         list.add(TENANT, b);
         clock.advance(Duration.ofSeconds(1));
-        list.polled(TENANT, live(a, b), List.of(), clock.instant());
+        list.polled(TENANT, live(a, b), List.of(), list.changeCount());
         list.polled(TENANT, live(a), List.of(), early);
         assertThat(list.blocks(TENANT).live()).containsExactly(a, b);
     }
@@ -124,7 +129,7 @@ class BlockListTest {
     @Test
     void aMergedBlockTakesThePlaceOfThoseThatItReplaces() {
         BlockMeta merged = replacing(c, a, b);
-        list.polled(TENANT, live(a, b, merged), List.of(), clock.instant());
+        list.polled(TENANT, live(a, b, merged), List.of(), list.changeCount());
         TenantBlocks blocks = list.blocks(TENANT);
         assertThat(blocks.live()).containsExactly(merged);
         assertThat(blocks.unmarked()).containsExactly(a, b);
@@ -150,7 +155,7 @@ class BlockListTest {
     void whatWasMergedTwiceIsInTheLastBlockOnly() {
         BlockMeta first = replacing(b, a);
         BlockMeta second = replacing(c, first);
-        list.polled(TENANT, live(a, first, second), List.of(), clock.instant());
+        list.polled(TENANT, live(a, first, second), List.of(), list.changeCount());
         assertThat(list.blocks(TENANT).live()).containsExactly(second);
     }
 
