@@ -241,6 +241,36 @@ class RedactionTest {
         assertThat(simulation.spans()).isEqualTo(keep ? List.of(1L, 12L) : List.of(1L));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRestoredBlockIsNotTakenForALaterOne(boolean isPutBackAsLive) throws IOException {
+        UUID old = simulation.block(1, 11).blockId();
+        Map<String, byte[]> backup = simulation.takeAway(old);
+        simulation.putBack(backup);
+        Simulation.Server first = ready();
+        Redaction redaction =
+                submit(first, new TraceSelector(ids(2).traceIds(), null, null, null, true), false);
+        run(first);
+        run(first);
+        assertThat(now(first, redaction).state()).isEqualTo(State.DELETING);
+        first.scheduler.close();
+
+        simulation.takeAway(simulation.live().getFirst().blockId());
+        if (isPutBackAsLive) {
+            simulation.takeAway(old);
+            simulation.putBack(backup);
+        }
+        simulation.block(12);
+        simulation.pass(Duration.ofMinutes(2));
+        Simulation.Server second = simulation.new Server("second");
+        runForHours(second);
+        runForHours(second);
+
+        assertThat(now(second, redaction).state()).isEqualTo(State.DONE);
+        assertThat(simulation.spans()).containsExactly(1L, 12L);
+        assertThat(simulation.objects.list("tenant/" + redaction.id() + "/")).isEmpty();
+    }
+
     @Test
     void anotherProcessGoesOnWithIt() throws IOException {
         simulation.block(1, 11);

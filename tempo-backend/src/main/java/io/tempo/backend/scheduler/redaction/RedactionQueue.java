@@ -79,11 +79,7 @@ public final class RedactionQueue implements OpenRedactions {
 
     /** A block has replaced others; it is clean if all of them were. */
     public void replaced(Collection<UUID> inputs, UUID output) {
-        for (RedactionRun run : runs.values()) {
-            if (run.clean().containsAll(inputs)) {
-                run.clean().add(output);
-            }
-        }
+        runs.values().forEach(run -> run.replaced(inputs, output));
     }
 
     @Override
@@ -189,6 +185,7 @@ public final class RedactionQueue implements OpenRedactions {
         for (UUID list : redaction.lists()) {
             context.store().delete(redaction.tenant(), list);
         }
+        new EarlierBlocks(context.store().objects(), redaction).delete();
         selectors.delete(redaction);
     }
 

@@ -27,7 +27,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -64,6 +66,9 @@ public final class RedactionRun {
     /** Blocks that the current step is done with: searched, counted, or without the traces. */
     private final Set<UUID> clean = ConcurrentHashMap.newKeySet();
 
+    /** Never complete without {@code keepLaterSpans}. */
+    private final EarlierBlocks earlier;
+
     /** Whether the block list was refreshed after all recent spans were stored. */
     private volatile boolean settled;
 
@@ -91,13 +96,33 @@ public final class RedactionRun {
             BlockListRefresh refresh,
             JobLock jobLock) {}
 
-    public RedactionRun(Parts parts, Redaction redaction, TraceSelector traces) {
+    RedactionRun(Parts parts, Redaction redaction, TraceSelector traces) throws IOException {
         this.parts = parts;
         this.stateStore = parts.stateStore();
         this.context = parts.context();
         this.id = redaction.id();
         this.tenant = redaction.tenant();
         this.traces = traces;
+        this.earlier = new EarlierBlocks(context.store().objects(), redaction);
+        if (traces.keepLaterSpans()) {
+            earlier.load();
+            if (redaction.hidden() != null && !earlier.isComplete()) {
+                // Version 0.10 has hidden the traces, and has kept the live blocks since.
+                Set<UUID> live = new HashSet<>();
+                context.blocks().blocks(tenant).live().forEach(block -> live.add(block.blockId()));
+                earlier.addAll(context.blocks().blocks(tenant), live);
+                earlier.store();
+            }
+        }
+    }
+
+    /** A block has replaced others; it is clean if all of them were. */
+    void replaced(Collection<UUID> inputs, UUID output) {
+        if (clean.containsAll(inputs)) {
+            clean.add(output);
+        } else if (!clean.contains(output)) {
+            earlier.merged(inputs.stream().filter(id -> !clean.contains(id)).toList(), output);
+        }
     }
 
     Set<UUID> clean() {
@@ -110,14 +135,13 @@ public final class RedactionRun {
 
     /** The next block that needs a job; empty if there is none for now. */
     Optional<BlockMeta> nextBlock(Redaction redaction, Set<UUID> excluded) throws IOException {
-        if (keepsNewBlocks(redaction)) {
-            return Optional.empty();
-        }
         // Queries are about whole traces, and counts must be complete.
         if (redaction.erased() || (!settled && (isSearching(redaction) || redaction.dryRun()))) {
             return Optional.empty();
         }
-        return unexamined().stream().filter(b -> !excluded.contains(b.blockId())).findFirst();
+        return unexamined().stream()
+                .filter(b -> !excluded.contains(b.blockId()) && !earlier.isLater(b.blockId()))
+                .findFirst();
     }
 
     /** The job that a block needs in the current step. */
@@ -145,6 +169,9 @@ public final class RedactionRun {
      * @return the obstacle, for operators; empty while the redaction makes progress
      */
     Optional<String> advance(Redaction redaction) throws IOException {
+        if (earlier.isComplete()) {
+            earlier.store(); // a merge may have added a block
+        }
         Report own = parts.local().advance(redaction);
         Optional<String> obstacle = settle(redaction, own);
         skipUnaffected(redaction);
@@ -156,6 +183,9 @@ public final class RedactionRun {
         if (!missing.isEmpty()) {
             // Other processes may know the missing blocks, and find the traces there.
             return Optional.of(describe(missing));
+        }
+        if (examined) {
+            noteEarlierBlocks();
         }
         if (context.settings().monolithic() && (examined || redaction.rewritten() != null)) {
             deleteBlocksWithoutSuccessor();
@@ -195,15 +225,17 @@ public final class RedactionRun {
     /** Blocks that cannot have the traces, by their times and bloom filters, need no job. */
     private void skipUnaffected(Redaction redaction) throws IOException {
         for (BlockMeta block : unexamined()) {
-            if (keepsNewBlocks(redaction) || !mayHave(block, redaction)) {
+            if (earlier.isLater(block.blockId()) || !mayHave(block, redaction)) {
                 clean.add(block.blockId());
             }
         }
     }
 
-    /** Once the traces are hidden, any span of theirs in a live block has arrived later. */
-    private boolean keepsNewBlocks(Redaction redaction) {
-        return traces.keepLaterSpans() && redaction.hidden() != null;
+    /** Called while all live blocks are clean, and before replaced ones may be deleted. */
+    private void noteEarlierBlocks() {
+        if (traces.keepLaterSpans() && !earlier.isComplete()) {
+            earlier.addAll(context.blocks().blocks(tenant), clean);
+        }
     }
 
     private boolean mayHave(BlockMeta block, Redaction redaction) {
@@ -292,6 +324,9 @@ public final class RedactionRun {
                                 report -> round.equals(report.refreshed()),
                                 "refreshed its block list");
         if (obstacle.isEmpty()) {
+            if (traces.keepLaterSpans()) {
+                earlier.store();
+            }
             change(r -> round.equals(r.rewritten()) ? r.hiddenAt(context.clocks().now()) : r);
             LOG.info("redaction {}: queries no longer find the traces", id);
         }
