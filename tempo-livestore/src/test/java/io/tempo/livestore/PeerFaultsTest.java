@@ -151,6 +151,27 @@ class PeerFaultsTest {
     }
 
     @Test
+    void aRetryCountsOnceIfOneInstanceNoticesAnOutageFirst() throws IOException {
+        List<Instance> all = List.of(peers.start(BUCKET), peers.start(BUCKET));
+        assertThat(all.getFirst().send(peers.request(1))).isTrue();
+        Instance owner =
+                all.stream()
+                        .filter(one -> !one.store.liveStore().orElseThrow().tenants().isEmpty())
+                        .findAny()
+                        .orElseThrow();
+        List<byte[]> requests = List.of(peers.request(1), peers.request(1));
+        all.forEach(instance -> instance.storeDown = true);
+        requests.forEach(request -> assertThat(owner.send(request)).isFalse());
+
+        all.forEach(instance -> instance.storeDown = false);
+        peers.pass(TICK);
+        requests.forEach(request -> assertThat(owner.send(request)).isTrue());
+
+        peers.stalled.clear();
+        peers.assertWhole(owner);
+    }
+
+    @Test
     void aNewBlockIsShownUntilTheOthersHaveListedItAlthoughTheClockJumpsAhead() throws IOException {
         Instance owner = peers.start(LOCAL);
         owner.send(peers.request(TRACES));

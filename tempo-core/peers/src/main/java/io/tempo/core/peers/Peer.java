@@ -199,7 +199,7 @@ public final class Peer {
         } catch (IngestBackpressureException e) {
             return PushOutcome.of(e);
         } catch (IOException e) {
-            return new PushOutcome.Stalled(logFailure(e).asUncertain());
+            return new PushOutcome.Stalled(logFailure(e));
         } finally {
             storing.readLock().unlock();
         }
@@ -213,6 +213,8 @@ public final class Peer {
         try {
             store.awaitLogRoom();
         } catch (IOException e) {
+            // Nothing is stored, but a plain refusal would send the spans to a member whose log may
+            // fail too. It would keep them, and the client's retry would store them here again.
             throw logFailure(e);
         }
         return sink.push(tenant, batch);
@@ -220,7 +222,8 @@ public final class Peer {
 
     private static IngestBackpressureException logFailure(IOException cause) {
         return new IngestBackpressureException(
-                "the log in the bucket cannot be written: " + cause.getMessage(), RETRY);
+                        "the log in the bucket cannot be written: " + cause.getMessage(), RETRY)
+                .asUncertain();
     }
 
     /**
