@@ -70,6 +70,11 @@ final class HeldBlocks {
                 .findFirst();
     }
 
+    /** The sections of all blocks whose files are here. The caller holds the tenant's lock. */
+    Stream<Section> sections() {
+        return Stream.concat(held.stream(), letGo.stream()).flatMap(block -> block.section.stream());
+    }
+
     /** The ids of the held blocks that were copied to object storage, as a new set. */
     Set<UUID> copiedIds() {
         lock.lock();

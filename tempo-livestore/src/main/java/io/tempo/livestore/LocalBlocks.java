@@ -225,16 +225,16 @@ final class LocalBlocks implements AutoCloseable {
         store.delete(tenant, block);
     }
 
-    /** Deletes the files of a tenant's blocks that were let go, and that nobody looks at. */
-    void reclaim(LiveTenant tenant, Instant now) {
+    /** Deletes the files of a tenant's blocks that were let go until a time, and that nobody looks at. */
+    void reclaim(LiveTenant tenant, Instant releasedUntil, Instant now) {
         try {
-            deleteUnused(tenant, now.minus(settings.blockReclaimGrace()), now);
+            deleteUnused(tenant, releasedUntil, now);
         } catch (IOException e) {
             LOG.warn("Cannot delete a local block, will retry: {}", FileFailure.describe(e));
         }
     }
 
-    /** As {@link #reclaim}, for blocks that were released until a time; throws the last failure. */
+    /** As {@link #reclaim}, but throws the last failure. */
     void deleteUnused(LiveTenant tenant, Instant releasedUntil, Instant now) throws IOException {
         IOException failure = null;
         for (LocalBlock block : tenant.blocks().takeReclaimable(releasedUntil)) {

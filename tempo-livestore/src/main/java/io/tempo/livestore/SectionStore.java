@@ -33,6 +33,9 @@ public final class SectionStore implements AutoCloseable {
     private long sweptMillis;
     private volatile boolean closed;
 
+    /** Held while files are deleted, whose blocks no tenant has any more. */
+    private final Object deleting = new Object();
+
     /** Whether the last push found no room, and when; only for the thread that pushes. */
     private boolean refused;
 
@@ -160,11 +163,24 @@ public final class SectionStore implements AutoCloseable {
         }
     }
 
+    /**
+     * The first offset of the oldest section that has spans in memory or on the disk, also if it
+     * was released; {@link Long#MAX_VALUE} if there is none.
+     */
+    public long firstOffset() {
+        synchronized (deleting) {
+            return tenants.all().stream().mapToLong(LiveTenant::firstOffset).min().orElse(Long.MAX_VALUE);
+        }
+    }
+
     void sweep() {
         Instant now = context.clock().instant();
         tenants.sweep(now);
         for (LiveTenant tenant : tenants.all()) {
-            blocks.reclaim(tenant, now);
+            synchronized (deleting) {
+                // No further job can ask a closed store for a block.
+                blocks.reclaim(tenant, closed ? Instant.MAX : now.minus(context.settings().blockReclaimGrace()), now);
+            }
         }
         submitDue();
         tenants.discardEmpty();
@@ -186,6 +202,10 @@ public final class SectionStore implements AutoCloseable {
         closed = true;
         completer.close();
         letGo(section -> true);
+    }
+
+    boolean isClosed() {
+        return closed;
     }
 
     /** Whether it was closed, and no file of it is left. */

@@ -149,6 +149,16 @@ public final class SectionStores implements AutoCloseable {
         makeRoom();
     }
 
+    /** Deletes the files of stores that were just closed, in the background. */
+    public void sweepSoon() {
+        sweeps.wake();
+    }
+
+    /** Whether a store was closed, and its files may still exist. */
+    public boolean hasFilesOfClosedStores() {
+        return stores.stream().anyMatch(SectionStore::isClosed);
+    }
+
     /** Waits until no block is being written, or is due to be. */
     boolean awaitIdle(Duration most) throws InterruptedException {
         return tasks.awaitIdle(most);

@@ -104,7 +104,7 @@ final class SegmentCompleter {
                         whenDone.accept(tenant);
                     }
                 } finally {
-                    tenant.endCompletion();
+                    tenant.endCompletion(segment);
                 }
             }
         } finally {

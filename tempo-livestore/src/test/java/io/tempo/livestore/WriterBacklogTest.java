@@ -87,7 +87,7 @@ final class WriterBacklogTest {
         Eventually.value("it waits", request::getState, Thread.State.TIMED_WAITING::equals);
         first.log.close();
         tenant.completed(first, null);
-        tenant.endCompletion();
+        tenant.endCompletion(first);
         assertGoesOn(request);
     }
 

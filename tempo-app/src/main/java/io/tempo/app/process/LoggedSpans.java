@@ -26,7 +26,7 @@ record LoggedSpans(SpanLogSurvey survey, String topic, String blockBuilders, Obj
     @Override
     public String mark(TenantId tenant) throws IOException {
         StringJoiner ends = new StringJoiner(",");
-        for (SpanLogStatus.Partition partition : partitions()) {
+        for (SpanLogStatus.Partition partition : status().partitions()) {
             ends.add(partition.id() + ":" + known(partition.end(), partition));
         }
         return ends.toString();
@@ -34,12 +34,8 @@ record LoggedSpans(SpanLogSurvey survey, String topic, String blockBuilders, Obj
 
     @Override
     public boolean areStored(TenantId tenant, String mark) throws IOException {
-        Map<Integer, Long> ends = new HashMap<>();
-        for (String end : mark.split(",", -1)) {
-            String[] parts = end.split(":", -1);
-            ends.put(Integer.valueOf(parts[0]), Long.valueOf(parts[1]));
-        }
-        for (SpanLogStatus.Partition partition : partitions()) {
+        Map<Integer, Long> ends = ends(mark);
+        for (SpanLogStatus.Partition partition : status().partitions()) {
             Long end = ends.get(partition.id());
             if (end != null && !isStored(partition, end)) {
                 return false;
@@ -48,17 +44,49 @@ record LoggedSpans(SpanLogSurvey survey, String topic, String blockBuilders, Obj
         return true;
     }
 
-    private boolean isStored(SpanLogStatus.Partition partition, long end) throws IOException {
-        // A shorter log means that the topic was recreated.
-        if (known(partition.begin(), partition) >= end || known(partition.end(), partition) < end) {
-            return true;
+    private static Map<Integer, Long> ends(String mark) {
+        Map<Integer, Long> ends = new HashMap<>();
+        for (String end : mark.split(",", -1)) {
+            String[] parts = end.split(":", -1);
+            ends.put(Integer.valueOf(parts[0]), Long.valueOf(parts[1]));
         }
+        return ends;
+    }
+
+    @Override
+    public Holders holders(String mark) {
+        Map<Integer, Long> ends = ends(mark);
+        LiveStoreReports reports = new LiveStoreReports();
+        return () -> {
+            SpanLogStatus status = status();
+            for (SpanLogStatus.Partition partition : status.partitions()) {
+                // The last section of an idle partition has only a tick, and is never released.
+                Long end = ends.get(partition.id());
+                if (end != null && built(partition) < end && isStored(partition, end)) {
+                    ends.put(partition.id(), built(partition));
+                }
+            }
+            return reports.holders(status, ends);
+        };
+    }
+
+    /** Up to where the block-builders are done with a partition. */
+    private long built(SpanLogStatus.Partition partition) throws IOException {
         long done = known(partition.begin(), partition);
         for (SpanLogStatus.Progress group : partition.groups()) {
             if (group.group().equals(blockBuilders)) {
                 done = Math.max(done, group.committed().orElse(0));
             }
         }
+        return done;
+    }
+
+    private boolean isStored(SpanLogStatus.Partition partition, long end) throws IOException {
+        // A shorter log means that the topic was recreated.
+        if (known(partition.begin(), partition) >= end || known(partition.end(), partition) < end) {
+            return true;
+        }
+        long done = built(partition);
         if (done >= end) {
             return true;
         }
@@ -68,12 +96,12 @@ record LoggedSpans(SpanLogSurvey survey, String topic, String blockBuilders, Obj
         return checkpoint != null && checkpoint.offset() <= done && checkpoint.idleEnd() >= end;
     }
 
-    private Iterable<SpanLogStatus.Partition> partitions() throws IOException {
+    private SpanLogStatus status() throws IOException {
         SpanLogStatus status = survey.now();
         if (status.problem().isPresent()) {
             throw new IOException(status.problem().get());
         }
-        return status.partitions();
+        return status;
     }
 
     private static long known(OptionalLong offset, SpanLogStatus.Partition partition)

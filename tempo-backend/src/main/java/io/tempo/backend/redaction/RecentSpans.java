@@ -3,6 +3,7 @@ package io.tempo.backend.redaction;
 import io.tempo.core.model.TenantId;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 
 /** Spans that were received recently and exist outside the stored blocks. Thread-safe. */
@@ -57,6 +58,29 @@ public interface RecentSpans {
      */
     default Copies copies(TenantId tenant) throws IOException {
         return Optional::empty;
+    }
+
+    /**
+     * A live-store in another process that has not confirmed the deletion of its copies.
+     *
+     * @param isRunning false if it is stopped, paused or cut off
+     */
+    record Holder(String name, boolean isRunning) {}
+
+    /** Watches the live-stores in other processes for one redaction. For one thread. */
+    interface Holders {
+        /**
+         * Those that may still have spans before the mark, also if they were only seen in an
+         * earlier call. Live-stores of version 0.10 report nothing, and are left out.
+         *
+         * @throws IOException if that cannot be determined now
+         */
+        List<Holder> find() throws IOException;
+    }
+
+    /** Begins to watch who has copies of the spans before a {@link #mark}. */
+    default Holders holders(String mark) {
+        return List::of;
     }
 
     /** The instances that each have recent spans; empty without {@code peers.enabled}. */

@@ -684,6 +684,94 @@ class RedactionTest {
         assertThat(now(server, redaction).state()).isEqualTo(State.DONE);
     }
 
+    /** Starts a cluster whose fixed wait is 42 minutes, and hides a trace. */
+    private Redaction hiddenInCluster(Simulation.Server server) throws IOException {
+        simulation.block(11);
+        Redaction redaction = submit(server, ids(2), false);
+        run(server);
+        simulation.pass(Duration.ofMinutes(21));
+        run(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.DELETING);
+        return redaction;
+    }
+
+    private Simulation.Server clusterWith(List<RecentSpans.Holder> holders) {
+        simulation =
+                new Simulation(
+                        "{target: backend-scheduler, backend_worker: {compaction:"
+                                + " {compacted_block_retention: 1m}}}");
+        simulation.recent =
+                new RecentSpans() {
+                    @Override
+                    public String mark(TenantId tenant) {
+                        return "";
+                    }
+
+                    @Override
+                    public boolean areStored(TenantId tenant, String mark) {
+                        return true;
+                    }
+
+                    @Override
+                    public Holders holders(String mark) {
+                        return () -> List.copyOf(holders);
+                    }
+                };
+        return ready();
+    }
+
+    @Test
+    void aRunningLiveStoreIsAwaitedUntilItConfirms() throws IOException {
+        List<RecentSpans.Holder> holders = new ArrayList<>();
+        holders.add(new RecentSpans.Holder("live-store-3", true));
+        Simulation.Server server = clusterWith(holders);
+        Redaction redaction = hiddenInCluster(server);
+
+        runForHours(server);
+        assertThat(now(server, redaction).waitingFor()).contains("live-store-3");
+
+        holders.clear();
+        run(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.DONE);
+        assertThat(now(server, redaction).warning()).isNull();
+    }
+
+    @Test
+    void aSilentLiveStoreIsGivenUpAfterFiveMinutesWithAWarning() throws IOException {
+        List<RecentSpans.Holder> holders = new ArrayList<>();
+        holders.add(new RecentSpans.Holder("live-store-3", true));
+        Simulation.Server server = clusterWith(holders);
+        Redaction redaction = hiddenInCluster(server);
+        runForHours(server);
+
+        holders.set(0, new RecentSpans.Holder("live-store-3", false));
+        run(server);
+        simulation.pass(Duration.ofMinutes(4));
+        run(server);
+        assertThat(now(server, redaction).waitingFor()).contains("live-store-3");
+
+        run(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.DONE);
+        assertThat(now(server, redaction).warning()).containsOnlyOnce("live-store-3");
+    }
+
+    @Test
+    void aSilentLiveStoreIsNotGivenUpBeforeTheFixedWait() throws IOException {
+        Simulation.Server server = clusterWith(List.of(new RecentSpans.Holder("paused", false)));
+        Redaction redaction = hiddenInCluster(server);
+
+        simulation.pass(Duration.ofMinutes(18));
+        run(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.DELETING);
+        assertThat(now(server, redaction).waitingFor()).contains("paused");
+        assertThat(now(server, redaction).warning()).isNull();
+
+        simulation.pass(Duration.ofMinutes(3));
+        run(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.DONE);
+        assertThat(now(server, redaction).warning()).contains("paused");
+    }
+
     @Test
     void theQueryIsNeverInTheSharedState() throws IOException {
         simulation.block(1, 11);

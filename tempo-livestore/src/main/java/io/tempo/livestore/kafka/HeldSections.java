@@ -40,18 +40,24 @@ final class HeldSections {
         /** Where the next section begins; not known of the last. */
         long endOffset = Long.MAX_VALUE;
 
-        /** Since when it has been known that it is in blocks; null if it is not. */
-        Instant inBlocksSince;
+        /** The running time since which it is known to have ended; null before. */
+        Long endedNanos;
+
+        /** Likewise, since which it is known to be in blocks; null if it is not. */
+        Long inBlocksNanos;
 
         Held(Section section) {
             this.section = section;
         }
 
-        void note(Instant now, long inBlocks) {
+        void note(long nanos, long inBlocks) {
+            if (endedNanos == null) {
+                endedNanos = nanos;
+            }
             if (inBlocks < endOffset) {
-                inBlocksSince = null;
-            } else if (inBlocksSince == null) {
-                inBlocksSince = now;
+                inBlocksNanos = null;
+            } else if (inBlocksNanos == null) {
+                inBlocksNanos = nanos;
             }
         }
     }
@@ -99,9 +105,11 @@ final class HeldSections {
     /**
      * Takes out the sections that may go now.
      *
+     * @param nanos as {@link System#nanoTime}. A wrong wall clock must neither release a section before
+     *     queries know its blocks, nor keep it
      * @param inBlocks up to where the partition is in blocks
      */
-    synchronized Set<Section> takeOld(Instant now, long inBlocks) {
+    synchronized Set<Section> takeOld(Instant now, long nanos, long inBlocks) {
         Set<Section> old = new HashSet<>();
         long oldest = now.minus(keep).toEpochMilli();
         long oldestOfAll = now.minus(LONGEST).toEpochMilli();
@@ -110,8 +118,9 @@ final class HeldSections {
             if (!i.hasNext()) {
                 break; // records are being added to it
             }
-            held.note(now, inBlocks);
-            if (isKnown(held, now) && held.lastMillis < oldest || held.lastMillis < oldestOfAll) {
+            held.note(nanos, inBlocks);
+            boolean isOld = held.lastMillis < oldest || Duration.ofNanos(nanos - held.endedNanos).compareTo(keep) > 0;
+            if (isKnown(held, nanos) && isOld || held.lastMillis < oldestOfAll) {
                 old.add(held.section);
                 i.remove();
             }
@@ -119,8 +128,8 @@ final class HeldSections {
         return old;
     }
 
-    private boolean isKnown(Held held, Instant now) {
-        return held.inBlocksSince != null && !held.inBlocksSince.plus(afterBlocks).isAfter(now);
+    private boolean isKnown(Held held, long nanos) {
+        return held.inBlocksNanos != null && Duration.ofNanos(nanos - held.inBlocksNanos).compareTo(afterBlocks) >= 0;
     }
 
     /** How many there are. */

@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.tempo.core.config.Config;
 import io.tempo.core.ingest.kafka.ConsumerGroups;
+import io.tempo.core.ingest.kafka.HeldOffset;
 import io.tempo.core.ingest.kafka.LiveStoreStatus;
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.PartitionLag;
@@ -50,6 +51,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -87,6 +89,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
     private final Counter deletedRecords;
     private final Counter repeatedRecords;
     private final Clock clock;
+    private final LongSupplier nanoTime;
     private final Map<Integer, OwnedPartition> partitions = new ConcurrentHashMap<>();
     private final ExecutorService takers =
             Executors.newFixedThreadPool(
@@ -116,6 +119,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
                 new SectionStores(settings, policy, clock, registry),
                 KafkaClients.REAL,
                 clock,
+                System::nanoTime,
                 registry);
     }
 
@@ -124,11 +128,13 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
             SectionStores stores,
             KafkaClients clients,
             Clock clock,
+            LongSupplier nanoTime,
             MeterRegistry registry) {
         settings.consumer(1); // complains now, not in the background
         this.settings = settings;
         this.stores = stores;
         this.clock = clock;
+        this.nanoTime = nanoTime;
         this.clients = clients;
         this.admin = new SpanLogAdmin(settings.kafka(), clients);
         this.watch = new LogWatch(settings, admin, clock);
@@ -344,6 +350,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         watch.askEnds(logs);
         catchUp.look(now.joined(), logs);
         owned.forEach(this::letGo);
+        owned.forEach(this::reportHeld);
         tellLag(owned);
     }
 
@@ -352,9 +359,18 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         if (inBlocks.isEmpty()) {
             return;
         }
-        Set<Section> old = partition.sections().takeOld(clock.instant(), inBlocks.getAsLong());
+        Set<Section> old = partition.sections().takeOld(clock.instant(), nanoTime.getAsLong(), inBlocks.getAsLong());
         if (!old.isEmpty()) {
             partition.store().letGo(old::contains);
+        }
+    }
+
+    /** Tells redactions, through the next commit, which spans are gone from memory and disk. */
+    private void reportHeld(OwnedPartition partition) {
+        OptionalLong first = partition.sections().firstOffset();
+        if (first.isPresent() && !stores.hasFilesOfClosedStores()) {
+            long offset = Math.min(first.getAsLong(), partition.store().firstOffset());
+            partition.log().setMetadata(new HeldOffset(offset, settings.member().instance()).encode());
         }
     }
 

@@ -1,6 +1,7 @@
 package io.tempo.livestore.kafka;
 
 import io.micrometer.core.instrument.Counter;
+import io.tempo.core.ingest.kafka.HeldOffset;
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.SpanLogListener;
 import io.tempo.core.ingest.kafka.SpanLogReader;
@@ -21,6 +22,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 
 /**
@@ -91,6 +93,7 @@ final class LogConsumer implements SpanLogListener {
         OwnedPartition gone = partitions.remove(partition.number());
         if (gone != null) {
             gone.close();
+            stores.sweepSoon();
         }
     }
 
@@ -143,7 +146,8 @@ final class LogConsumer implements SpanLogListener {
         if (due.isEmpty()) {
             return;
         }
-        if (!watch.askInBlocks()) {
+        Optional<Map<Integer, Long>> held = watch.askInBlocks() ? watch.askHeld() : Optional.empty();
+        if (held.isEmpty()) {
             due.forEach(partition -> partition.questions().failed(clock.instant()));
             return;
         }
@@ -152,17 +156,19 @@ final class LogConsumer implements SpanLogListener {
             if (clock.instant().isAfter(deadline)) {
                 return;
             }
-            findStart(partition, reader);
+            findStart(partition, reader, held.get().getOrDefault(partition.log().number(), 0L));
         }
     }
 
-    private void findStart(OwnedPartition partition, SpanLogReader reader) {
+    private void findStart(OwnedPartition partition, SpanLogReader reader, long heldBefore) {
         TopicPartition which = partition.log().topicPartition();
         Instant now = clock.instant();
         ReplayStart.Window window =
                 new ReplayStart.Window(
                         now.minus(settings.window()).toEpochMilli(),
                         now.minus(HeldSections.LONGEST).toEpochMilli());
+        ReplayStart.InBlocks inBlocks = watch.blocksNow(which.partition());
+        long released = Math.min(heldBefore, inBlocks.offset());
         ReplayStart start;
         try {
             start =
@@ -171,7 +177,8 @@ final class LogConsumer implements SpanLogListener {
                             which,
                             settings.size(),
                             window,
-                            watch.blocksNow(which.partition()));
+                            inBlocks)
+                            .notBefore(released);
         } catch (RetriableException e) {
             LOG.debug("Cannot find the start offset of {} yet", which, e);
             partition.questions().failed(clock.instant());
@@ -180,6 +187,8 @@ final class LogConsumer implements SpanLogListener {
         partition.questions().succeeded();
         LOG.info("Reading {} from offset {}", which, start.offset());
         partition.start(start);
+        HeldOffset held = new HeldOffset(start.aligned() ? start.offset() : released, settings.member().instance());
+        partition.log().setMetadata(held.encode());
         reader.read(partition.log(), new OffsetAndMetadata(start.offset()));
     }
 

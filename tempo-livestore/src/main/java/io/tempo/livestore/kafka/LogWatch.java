@@ -2,6 +2,7 @@ package io.tempo.livestore.kafka;
 
 import io.tempo.core.ingest.kafka.BlocksKnown;
 import io.tempo.core.ingest.kafka.ConsumerGroups;
+import io.tempo.core.ingest.kafka.HeldOffset;
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.SectionCommit;
 import io.tempo.core.ingest.kafka.SpanLogAdmin;
@@ -16,6 +17,7 @@ import org.slf4j.LoggerFactory;
 
 import java.time.Clock;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -127,6 +129,23 @@ final class LogWatch {
             LOG.debug("Cannot fetch the block-builders' offsets", e);
         }
         return false;
+    }
+
+    /**
+     * From where the last owners of the partitions have held them; empty if Kafka does not answer.
+     */
+    Optional<Map<Integer, Long>> askHeld() throws InterruptedException {
+        try {
+            Map<Integer, Long> held = new HashMap<>();
+            admin.committed(settings.group())
+                    .forEach(
+                            (partition, commit) ->
+                                    HeldOffset.of(commit).ifPresent(from -> held.put(partition, from.offset())));
+            return Optional.of(held);
+        } catch (KafkaException e) {
+            LOG.debug("Cannot fetch the offsets of the live-stores' group", e);
+            return Optional.empty();
+        }
     }
 
     private void forbid(String what) {

@@ -83,6 +83,16 @@ record ReplayStart(long offset, boolean aligned, long knownStart) {
     }
 
     /**
+     * Skips what an earlier owner has released, whatever the clocks and the times of the records
+     * are. A redaction may have removed these spans from the blocks since.
+     *
+     * @param released where a section begins; all before it is in blocks
+     */
+    ReplayStart notBefore(long released) {
+        return released > offset ? new ReplayStart(released, true, knownStart) : this;
+    }
+
+    /**
      * Who tells the sections of what is read from here. Blocks while Kafka is asked.
      *
      * @param recordOffset of the first record that was read

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Set;
 
 class HeldSectionsTest {
 
@@ -26,13 +27,34 @@ class HeldSectionsTest {
         held.add(recordAt.toEpochMilli());
     }
 
+    private Set<Section> takeOld(Instant now, long inBlocks) {
+        return held.takeOld(now, Duration.between(T0, now).toNanos(), inBlocks);
+    }
+
+    @Test
+    void aClockThatJumpsAheadReleasesNothingThatQueriesDoNotKnow() {
+        begin(0, T0);
+        begin(5, T0);
+        held.takeOld(T0, 0, 5);
+        assertThat(held.takeOld(T0.plus(Duration.ofHours(2)), 1, 5)).isEmpty();
+    }
+
+    @Test
+    void aClockThatIsSetBackKeepsNothingLonger() {
+        begin(0, T0);
+        begin(5, T0);
+        held.takeOld(T0, 0, 5);
+        assertThat(held.takeOld(T0.minus(Duration.ofHours(2)), Duration.ofMinutes(21).toNanos(), 5))
+                .containsExactly(section(0));
+    }
+
     @Test
     void theLastSectionStaysHoweverOldItLooks() {
         held.begin(section(0));
-        assertThat(held.takeOld(T0, 100)).as("no record was added yet").isEmpty();
+        assertThat(takeOld(T0, 100)).as("no record was added yet").isEmpty();
         held.add(T0.toEpochMilli());
         Instant later = T0.plus(Duration.ofDays(1));
-        assertThat(held.takeOld(later, 100)).isEmpty();
+        assertThat(takeOld(later, 100)).isEmpty();
         assertThat(held.count()).isEqualTo(1);
     }
 
@@ -40,9 +62,9 @@ class HeldSectionsTest {
     void whatIsLongInBlocksStaysForItsTime() {
         begin(0, T0);
         begin(5, T0.plusSeconds(60));
-        assertThat(held.takeOld(T0, 5)).isEmpty();
-        assertThat(held.takeOld(T0.plus(Duration.ofMinutes(20)), 5)).isEmpty();
-        assertThat(held.takeOld(T0.plus(Duration.ofMinutes(20)).plusMillis(1), 5))
+        assertThat(takeOld(T0, 5)).isEmpty();
+        assertThat(takeOld(T0.plus(Duration.ofMinutes(20)), 5)).isEmpty();
+        assertThat(takeOld(T0.plus(Duration.ofMinutes(20)).plusMillis(1), 5))
                 .containsExactly(section(0));
         assertThat(held.firstOffset()).hasValue(5);
     }
@@ -52,11 +74,11 @@ class HeldSectionsTest {
         begin(0, T0);
         begin(5, T0);
         Instant old = T0.plus(Duration.ofHours(1));
-        assertThat(held.takeOld(old, 4)).as("not in blocks").isEmpty();
-        assertThat(held.takeOld(old, 5)).as("just now").isEmpty();
+        assertThat(takeOld(old, 4)).as("not in blocks").isEmpty();
+        assertThat(takeOld(old, 5)).as("just now").isEmpty();
         Instant almost = old.plus(Duration.ofMinutes(10)).minusMillis(1);
-        assertThat(held.takeOld(almost, 5)).isEmpty();
-        assertThat(held.takeOld(almost.plusMillis(1), 5)).containsExactly(section(0));
+        assertThat(takeOld(almost, 5)).isEmpty();
+        assertThat(takeOld(almost.plusMillis(1), 5)).containsExactly(section(0));
     }
 
     @Test
@@ -64,9 +86,9 @@ class HeldSectionsTest {
         begin(0, T0);
         begin(5, T0);
         Instant old = T0.plus(Duration.ofHours(1));
-        held.takeOld(old, 5);
-        held.takeOld(old, 0);
-        assertThat(held.takeOld(old.plus(Duration.ofMinutes(10)), 5)).isEmpty();
+        takeOld(old, 5);
+        takeOld(old, 0);
+        assertThat(takeOld(old.plus(Duration.ofMinutes(10)), 5)).isEmpty();
     }
 
     @Test
@@ -74,8 +96,8 @@ class HeldSectionsTest {
         begin(0, T0);
         begin(5, T0);
         Instant almost = T0.plus(HeldSections.LONGEST);
-        assertThat(held.takeOld(almost, 0)).as("in no block").isEmpty();
-        assertThat(held.takeOld(almost.plusMillis(1), 0)).containsExactly(section(0));
+        assertThat(takeOld(almost, 0)).as("in no block").isEmpty();
+        assertThat(takeOld(almost.plusMillis(1), 0)).containsExactly(section(0));
         assertThat(HeldSections.LONGEST).isLessThan(RecentPartitions.KEPT_AT_MOST);
     }
 

@@ -296,6 +296,7 @@ final class KafkaKit implements AutoCloseable {
                         new SectionStores(settings, policy, clock, registry),
                         broker,
                         clock,
+                        () -> Duration.ofMillis(broker.clock().millis()).toNanos(),
                         registry);
         store.start();
         stores.add(store);

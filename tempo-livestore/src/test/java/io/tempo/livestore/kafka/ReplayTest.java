@@ -7,13 +7,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.block.DedicatedColumn;
 import io.tempo.core.block.DedicatedColumns;
+import io.tempo.core.files.FileTrees;
 import io.tempo.core.ingest.kafka.BlocksKnown;
+import io.tempo.core.ingest.kafka.HeldOffset;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.model.TenantId;
 import io.tempo.livestore.LiveStoreKit;
 import io.tempo.livestore.Requests;
 import io.tempo.livestore.TenantPolicy;
 
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,8 +26,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+
+import com.google.common.util.concurrent.Futures;
 
 /** Where live-stores begin to read, and what they do where the log is not what it was. */
 class ReplayTest {
@@ -67,6 +73,40 @@ class ReplayTest {
                     .as("left out by queries that know the block")
                     .hasSize(6);
         }
+    }
+
+    @Test
+    void releasedSpansAreReportedOnceTheirFilesAreGoneAndAreNotReadAgain() throws Exception {
+        try (KafkaKit kit = kit("released", 1)) {
+            kit.inBlocks(0, kit.write(0, 1, 3, kit.now()));
+            String shortTimes = "  complete_block_timeout: 2s\n  block_reclaim_grace: 5s";
+            KafkaLiveStore store = kit.start("live-store-0", "", shortTimes);
+            kit.await("a local block", () -> localBlocks(kit) > 0);
+            kit.await("the first report", () -> held(kit).isPresent());
+            assertThat(held(kit)).contains(new HeldOffset(0, "live-store-0"));
+
+            long end = kit.tick(0, kit.now().plusSeconds(2));
+            kit.inBlocks(0, end);
+            kit.await("the release", () -> held(kit).orElseThrow().offset() == end);
+            assertThat(localBlocks(kit)).isZero();
+
+            // By their time, the records are recent enough for the next process.
+            kit.kill(store);
+            kit.written.get(0).clear();
+            kit.write(0, 2, 3, kit.now());
+            kit.awaitAll(kit.start("live-store-0", ""), 0);
+        }
+    }
+
+    private static Optional<HeldOffset> held(KafkaKit kit) {
+        return HeldOffset.of(
+                Futures.getUnchecked(kit.admin().listConsumerGroupOffsets("live-store").partitionsToOffsetAndMetadata())
+                        .get(new TopicPartition(kit.topic, 0)));
+    }
+
+    private static long localBlocks(KafkaKit kit) {
+        Path tenant = directory.resolve(kit.topic).resolve("live-store-0/span-log/blocks/" + TENANT);
+        return FileTrees.children(tenant).count();
     }
 
     @Test

@@ -108,6 +108,11 @@ public final class LocalRedactions {
         return new Report(own.copies != null, own.refreshed, own.purged, obstacle);
     }
 
+    /** The mark of a redaction's recent spans; empty until {@link #advance} has got one. */
+    Optional<String> mark(Redaction redaction) {
+        return Optional.ofNullable(progress.get(redaction.id())).map(own -> own.mark);
+    }
+
     /** Adds this process to the shared state, if it is not there. */
     public void register(Redactions.State state, JsonNode document) throws IOException {
         ProcessNames names = ProcessNames.of(context);

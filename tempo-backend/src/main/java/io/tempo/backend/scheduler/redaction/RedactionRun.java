@@ -74,6 +74,9 @@ public final class RedactionRun {
 
     private long settledAt;
 
+    /** Null until the recent spans are marked. */
+    private AwaitedLiveStores liveStores;
+
     /** The {@link Redaction#rewritten} that the next two fields belong to. */
     private Instant round;
 
@@ -173,6 +176,7 @@ public final class RedactionRun {
             earlier.store(); // a merge may have added a block
         }
         Report own = parts.local().advance(redaction);
+        watchLiveStores(redaction);
         Optional<String> obstacle = settle(redaction, own);
         skipUnaffected(redaction);
         if (obstacle.isPresent()) {
@@ -198,6 +202,18 @@ public final class RedactionRun {
         return redaction.hidden() == null || redaction.rewritten() == null
                 ? hide(redaction)
                 : erase(redaction, own);
+    }
+
+    private void watchLiveStores(Redaction redaction) {
+        Optional<String> mark = parts.local().mark(redaction);
+        if (mark.isPresent() && !redaction.dryRun()) {
+            if (liveStores == null) {
+                liveStores =
+                        new AwaitedLiveStores(
+                                context.recent().holders(mark.get()), context.clocks());
+            }
+            liveStores.look();
+        }
     }
 
     static String describe(List<String> missing) {
@@ -358,11 +374,9 @@ public final class RedactionRun {
         if (leftovers == null) {
             leftovers = new RedactionLeftovers(context, parts.deleter(), tenant);
         }
-        Duration wait = context.settings().liveStoreCopies();
-        if (!context.clocks().hasPassed(wait, settledAt)) {
-            return Optional.of(
-                    "live-stores delete their copies within %s, mostly live_store.complete_block_timeout"
-                            .formatted(GoDuration.format(wait)));
+        Optional<String> inLiveStores = awaitLiveStores(redaction);
+        if (inLiveStores.isPresent()) {
+            return inLiveStores;
         }
         Optional<String> inStore = leftovers.delete(clean);
         Optional<String> elsewhere =
@@ -376,6 +390,31 @@ public final class RedactionRun {
             change(r -> round.equals(r.rewritten()) ? r.asErased() : r);
         }
         return obstacle;
+    }
+
+    private Optional<String> awaitLiveStores(Redaction redaction) throws IOException {
+        // Live-stores of version 0.10 report nothing, and one that starts reads this far back.
+        Duration wait = context.settings().liveStoreCopies();
+        boolean hasWaited = context.clocks().hasPassed(wait, settledAt);
+        Optional<String> obstacle = liveStores.obstacle(hasWaited);
+        if (obstacle.isPresent()) {
+            return obstacle;
+        }
+        if (!hasWaited) {
+            return Optional.of(
+                    "live-stores delete their copies within %s, mostly live_store.complete_block_timeout"
+                            .formatted(GoDuration.format(wait)));
+        }
+        for (String name : liveStores.lost()) {
+            String warning =
+                    "live-store %s did not answer, so its disk was not covered; it deletes its copies when it runs again"
+                            .formatted(name);
+            if (redaction.warning() == null || !redaction.warning().contains(warning)) {
+                change(r -> r.withWarning(warning));
+                LOG.warn("redaction {}: {}", id, warning);
+            }
+        }
+        return Optional.empty();
     }
 
     private void change(UnaryOperator<Redaction> change) throws IOException {

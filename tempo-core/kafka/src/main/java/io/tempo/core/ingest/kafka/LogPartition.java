@@ -1,6 +1,7 @@
 package io.tempo.core.ingest.kafka;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
 import java.util.ArrayDeque;
@@ -34,6 +35,8 @@ public final class LogPartition {
 
     private volatile boolean owned = true;
     private volatile long committed = -1;
+    private volatile String metadata = "";
+    private volatile String committedMetadata = "";
 
     LogPartition(TopicPartition partition) {
         this.partition = partition;
@@ -66,6 +69,27 @@ public final class LogPartition {
 
     void committed(long offset) {
         committed = offset;
+    }
+
+    /**
+     * Sets the metadata of the periodic commits; a change is committed even without new records.
+     */
+    public void setMetadata(String text) {
+        metadata = text;
+    }
+
+    /** The commit of an offset, with the current metadata. */
+    OffsetAndMetadata commitOf(long offset) {
+        return new OffsetAndMetadata(offset, metadata);
+    }
+
+    boolean isCommitted(OffsetAndMetadata commit) {
+        return commit.offset() == committed && commit.metadata().equals(committedMetadata);
+    }
+
+    void committed(OffsetAndMetadata commit) {
+        committed = commit.offset();
+        committedMetadata = commit.metadata();
     }
 
     // ---- records ----

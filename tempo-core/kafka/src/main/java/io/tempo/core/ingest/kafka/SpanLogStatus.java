@@ -61,8 +61,15 @@ public record SpanLogStatus(
      *
      * @param committed offset of the first record that it has not done yet; empty if it has
      *     committed none
+     * @param held what a live-store has reported with that commit
      */
-    public record Progress(String group, OptionalLong committed) {}
+    public record Progress(String group, OptionalLong committed, Optional<HeldOffset> held) {
+
+        /** The progress of a group without a live-store's report. */
+        public Progress(String group, OptionalLong committed) {
+            this(group, committed, Optional.empty());
+        }
+    }
 
     public SpanLogStatus {
         partitions = List.copyOf(partitions);

@@ -150,7 +150,8 @@ public final class SpanLogSurvey {
                                         group,
                                         offset == null
                                                 ? OptionalLong.empty()
-                                                : OptionalLong.of(offset.offset())));
+                                                : OptionalLong.of(offset.offset()),
+                                        HeldOffset.of(offset)));
                     });
             found.add(
                     new SpanLogStatus.Partition(

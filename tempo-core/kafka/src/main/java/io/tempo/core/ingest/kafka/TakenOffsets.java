@@ -91,8 +91,11 @@ final class TakenOffsets {
         Map<LogPartition, OffsetAndMetadata> taken = new HashMap<>();
         for (LogPartition partition : partitions) {
             long position = partition.progress().position();
-            if (position >= 0 && (all || position != partition.committed())) {
-                taken.put(partition, new OffsetAndMetadata(position));
+            if (position >= 0) {
+                OffsetAndMetadata commit = partition.commitOf(position);
+                if (all || !partition.isCommitted(commit)) {
+                    taken.put(partition, commit);
+                }
             }
         }
         return taken;
@@ -106,6 +109,6 @@ final class TakenOffsets {
     }
 
     private static void committed(Map<LogPartition, OffsetAndMetadata> taken) {
-        taken.forEach((partition, offset) -> partition.committed(offset.offset()));
+        taken.forEach(LogPartition::committed);
     }
 }
