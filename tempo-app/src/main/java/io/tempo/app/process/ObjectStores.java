@@ -45,10 +45,16 @@ public final class ObjectStores {
      * @throws IOException naming the key that is wrong, or the store and its response
      */
     public static ObjectStore open(StoreConfig config, MeterRegistry metrics) throws IOException {
+        return open(config, LocalObjectStore.Guard.NONE, metrics);
+    }
+
+    /** Likewise, with a guard for a folder. */
+    static ObjectStore open(StoreConfig config, LocalObjectStore.Guard guard, MeterRegistry metrics)
+            throws IOException {
         return switch (config.kind()) {
             case LOCAL -> {
                 try {
-                    yield new LocalObjectStore(config.local().path());
+                    yield new LocalObjectStore(config.local().path(), guard);
                 } catch (IOException e) {
                     throw FileFailure.of(config.key() + ".local.path", e);
                 }

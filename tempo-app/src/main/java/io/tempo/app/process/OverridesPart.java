@@ -26,6 +26,7 @@ import io.tempo.core.server.Access;
 import io.tempo.core.server.AdminRoutes;
 import io.tempo.core.server.PlainText;
 import io.tempo.core.server.StatusPage;
+import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.metricsgen.processor.ProcessorSettings;
 import io.tempo.metricsgen.series.ClassicNames;
@@ -102,8 +103,10 @@ final class OverridesPart {
         Config config = shell.config();
         UserOverridesConfig settings = config.overrides().userConfigurableOverrides();
         StoreConfig where = store(config);
-        ObjectStore objects = ObjectStores.open(where, shell.metrics());
         String traces = config.storage().trace().root();
+        LocalObjectStore.Guard guard =
+                where.root().startsWith(traces) ? shell.storeGuard() : LocalObjectStore.Guard.NONE;
+        ObjectStore objects = ObjectStores.open(where, guard, shell.metrics());
         boolean hasTraces = where.root().equals(traces);
         if (!hasTraces && where.root().startsWith(traces)) {
             LOG.warn(

@@ -30,6 +30,7 @@ import io.tempo.core.server.Gate;
 import io.tempo.core.server.Readiness;
 import io.tempo.core.server.RequestDurations;
 import io.tempo.core.server.StatusPage;
+import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.querier.ScanScheduler;
@@ -75,6 +76,8 @@ final class Shell implements AutoCloseable {
     private IndexStore indexes;
     private StoredSize storedSize;
     private ScanScheduler scans;
+
+    private LocalObjectStore.Guard storeGuard;
 
     /**
      * A shell without parts.
@@ -162,6 +165,14 @@ final class Shell implements AutoCloseable {
             indexes.bindMetrics(metrics);
         }
         return indexes;
+    }
+
+    /** The guard for all that use the folder of the blocks; call it before {@link #listen}. */
+    LocalObjectStore.Guard storeGuard() {
+        if (storeGuard == null) {
+            storeGuard = StoreFolder.watch(this);
+        }
+        return storeGuard;
     }
 
     /** The size of the blocks in the process's list. */

@@ -49,7 +49,7 @@ final class StoredBlocks {
         if (config.target() != Target.ALL
                 || config.peers().enabled()
                 || trace.kind() == StorageBackend.LOCAL) {
-            return ObjectStores.open(trace, shell.metrics());
+            return ObjectStores.open(trace, shell.storeGuard(), shell.metrics());
         }
         Path note = config.liveStore().wal().path().resolve("last-bucket");
         return AwaitedBucket.connect(trace, note, shell.metrics());

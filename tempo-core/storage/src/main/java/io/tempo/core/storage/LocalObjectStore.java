@@ -52,9 +52,20 @@ public final class LocalObjectStore implements ObjectStore {
             Pattern.compile("(?!@|overrides/)[^/]+/(?![0-9a-f-]{36}(/|$)).+");
 
     private final Path root;
+    private final Guard guard;
     private final ScratchDirectory scratch;
     private final OpenFiles openFiles = new OpenFiles();
     private final AtomicLong nextTemporary = new AtomicLong();
+
+    /** Keeps a store from using a directory that has taken the place of its own. */
+    public interface Guard {
+
+        /** Accepts any directory; a deleted one is created again. */
+        Guard NONE = () -> {};
+
+        /** Throws an exception that says why, if the directory is not the store's. */
+        void check() throws IOException;
+    }
 
     /**
      * Opens a store, and creates its directory where it is missing.
@@ -62,9 +73,21 @@ public final class LocalObjectStore implements ObjectStore {
      * @throws IOException naming the directory, if it cannot be written to
      */
     public LocalObjectStore(Path root) throws IOException {
+        this(root, Guard.NONE);
+    }
+
+    /** Likewise, but all calls fail for as long as a guard objects, also from the start. */
+    public LocalObjectStore(Path root, Guard guard) throws IOException {
         this.root = root.toAbsolutePath().normalize();
+        this.guard = guard;
+        this.scratch = new ScratchDirectory(this.root.resolve(SCRATCH));
+        try {
+            guard.check();
+        } catch (StoreAwayException away) {
+            return;
+        }
         DurableFiles.createDirectories(this.root);
-        this.scratch = ScratchDirectory.open(this.root.resolve(SCRATCH));
+        scratch.removeAbandoned();
     }
 
     @Override
@@ -121,7 +144,7 @@ public final class LocalObjectStore implements ObjectStore {
 
     @Override
     public RangeReader open(String key, long size) {
-        return new LocalRangeReader(openFiles, path(key), key, size);
+        return new LocalRangeReader(openFiles, root.resolve(ObjectKeys.check(key)), key, size);
     }
 
     @Override
@@ -136,9 +159,11 @@ public final class LocalObjectStore implements ObjectStore {
     public void forEach(String prefix, Consumer<ObjectInfo> action) throws IOException {
         ObjectKeys.checkPrefix(prefix);
         Path from = prefix.isEmpty() ? root : root.resolve(prefix);
+        guard.check();
         if (Files.isDirectory(from)) {
             Files.walkFileTree(from, new Collector(from, action));
         }
+        guard.check(); // a volume that has gone meanwhile would look like deleted objects
     }
 
     @Override
@@ -146,6 +171,7 @@ public final class LocalObjectStore implements ObjectStore {
         ObjectKeys.checkPrefix(prefix);
         Path from = prefix.isEmpty() ? root : root.resolve(prefix);
         Set<String> folders = new TreeSet<>();
+        guard.check();
         try (DirectoryStream<Path> children = Files.newDirectoryStream(from)) {
             for (Path child : children) {
                 if (!isScratch(child) && holdsObject(child)) {
@@ -153,8 +179,9 @@ public final class LocalObjectStore implements ObjectStore {
                 }
             }
         } catch (NoSuchFileException e) {
-            return List.of();
+            folders.clear();
         }
+        guard.check();
         return List.copyOf(folders);
     }
 
@@ -199,9 +226,10 @@ public final class LocalObjectStore implements ObjectStore {
         return version(content);
     }
 
-    private static void link(Path target, Path existing) throws IOException {
+    private void link(Path target, Path existing) throws IOException {
         for (int attempt = 1; ; attempt++) {
             try {
+                guard.check();
                 DurableFiles.createDirectories(target.getParent());
                 Files.createLink(target, existing);
                 return;
@@ -255,6 +283,7 @@ public final class LocalObjectStore implements ObjectStore {
 
     /** A file and no folder, which Tempo would take for a tenant's. */
     private Path lockFile(String name) throws IOException {
+        guard.check();
         DurableFiles.createDirectories(root); // somebody may have deleted it
         return root.toRealPath().resolve(SCRATCH + '.' + name + ".lock");
     }
@@ -269,6 +298,7 @@ public final class LocalObjectStore implements ObjectStore {
         } catch (IOException e) {
             throw new IOException("cannot delete " + FileFailure.describe(e), e);
         }
+        guard.check(); // the file may only have seemed to be gone
         removeEmptyParents(path);
     }
 
@@ -314,18 +344,21 @@ public final class LocalObjectStore implements ObjectStore {
         scratch.close();
     }
 
-    private Path path(String key) {
+    private Path path(String key) throws IOException {
+        guard.check();
         return root.resolve(ObjectKeys.check(key));
     }
 
     private Path temporary() throws IOException {
+        guard.check();
         return scratch.path().resolve(Long.toString(nextTemporary.incrementAndGet()));
     }
 
     /** Renames, durably; makes the directory again where another thread has just pruned it. */
-    private static void moveIntoPlace(Path source, Path target) throws IOException {
+    private void moveIntoPlace(Path source, Path target) throws IOException {
         for (int attempt = 1; ; attempt++) {
             try {
+                guard.check();
                 DurableFiles.createDirectories(target.getParent());
                 DurableFiles.replace(source, target);
                 DurableFiles.forceDirectory(target.getParent());
@@ -378,7 +411,8 @@ public final class LocalObjectStore implements ObjectStore {
         return false;
     }
 
-    private static IOException failure(String key, Path path, IOException e) {
+    private IOException failure(String key, Path path, IOException e) throws IOException {
+        guard.check();
         if (e instanceof AccessDeniedException) {
             return new ForbiddenObjectException("no permission to read " + path, e);
         }
@@ -390,6 +424,7 @@ public final class LocalObjectStore implements ObjectStore {
 
     private final class Collector extends SimpleFileVisitor<Path> {
         private final String separator = root.getFileSystem().getSeparator();
+        private final Path identityFile = root.resolve(StoreIdentity.FILE);
         private final Consumer<ObjectInfo> found;
         private final Path from;
 
@@ -407,7 +442,7 @@ public final class LocalObjectStore implements ObjectStore {
 
         @Override
         public FileVisitResult visitFile(Path file, BasicFileAttributes a) {
-            if (a.isRegularFile() && !isScratch(file)) {
+            if (a.isRegularFile() && !isScratch(file) && !file.equals(identityFile)) {
                 found.accept(new ObjectInfo(key(file), a.size(), a.lastModifiedTime().toInstant()));
             }
             return FileVisitResult.CONTINUE;
@@ -438,7 +473,7 @@ public final class LocalObjectStore implements ObjectStore {
         }
     }
 
-    private static final class Output extends ObjectOutput {
+    private final class Output extends ObjectOutput {
         private final Path target;
         private final Path temporary;
         private final FileChannel channel;

@@ -37,14 +37,9 @@ final class ScratchDirectory {
     private Path own;
     private FileChannel lockFile;
 
-    private ScratchDirectory(Path parent) {
+    /** The own directory is made when it is first asked for. */
+    ScratchDirectory(Path parent) {
         this.parent = parent;
-    }
-
-    /** Removes what the dead have left; the own directory is made when it is first asked for. */
-    static ScratchDirectory open(Path parent) throws IOException {
-        removeAbandoned(parent);
-        return new ScratchDirectory(parent);
     }
 
     /** The own directory, which is made again if somebody has deleted it. */
@@ -86,7 +81,8 @@ final class ScratchDirectory {
         own = null;
     }
 
-    private static void removeAbandoned(Path parent) throws IOException {
+    /** Removes what the dead have left. */
+    void removeAbandoned() throws IOException {
         try (DirectoryStream<Path> children = Files.newDirectoryStream(parent)) {
             for (Path child : children) {
                 if (isAbandoned(child)) {

@@ -1,0 +1,198 @@
+package io.tempo.core.storage;
+
+import io.tempo.core.files.FileFailure;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * Tells the folder of a store from another one at the same path, such as the empty mount point of a
+ * volume that is away. Whatever were written there would be hidden when the volume returns.
+ *
+ * <p>The file {@value #FILE} in the folder has a random id, which a copy or a new mount of the
+ * store keeps. A note in the live-store's folder has that id and the path, for the next start.
+ * Without the note, whatever is at the path becomes the store. Thread-safe.
+ */
+public final class StoreIdentity implements LocalObjectStore.Guard {
+
+    static final String FILE = "store-id";
+
+    private static final Logger LOG = LoggerFactory.getLogger(StoreIdentity.class);
+
+    /** A command that has deleted the note may need a while to delete the store too. */
+    private static final int ROUNDS_WITHOUT_NOTE = 15;
+
+    private final Path root;
+    private final Optional<Path> note;
+
+    /** The file key of the folder that was last found to be the store; null if there is none. */
+    private volatile Object folder;
+
+    // Guarded by this.
+    /** Empty if it is not known, as in a read-only store of an earlier version. */
+    private String id = "";
+
+    /** False while the note could not be written, so that its absence means nothing. */
+    private boolean isNoted;
+
+    private int roundsWithoutNote;
+
+    /**
+     * Touches no file yet.
+     *
+     * @param note a file on this process's own disk; without one, each start accepts any folder
+     */
+    public StoreIdentity(Path root, Optional<Path> note) {
+        this.root = root.toAbsolutePath().normalize();
+        this.note = note.map(file -> file.toAbsolutePath().normalize());
+        this.isNoted = note.isPresent();
+    }
+
+    /** Costs one {@code stat} while the folder stays the same. Creates a new store's folder. */
+    @Override
+    public void check() throws IOException {
+        Object known = folder;
+        if (known == null || !known.equals(fileKey())) {
+            identify();
+        }
+    }
+
+    private synchronized void identify() throws IOException {
+        // Before the id, so that a folder which takes the store's place in between is checked.
+        Object key = fileKey();
+        String expected = isNoted ? noted() : id;
+        String found = read(root.resolve(FILE));
+        if (!expected.isEmpty() && !expected.equals(found)) {
+            throw new StoreAwayException(
+                    "%s is not the store that this server has used: %s. Mount its volume, or restore it. To use this folder instead, %s"
+                            .formatted(
+                                    root,
+                                    found.isEmpty()
+                                            ? "it has no file " + FILE
+                                            : "its " + FILE + " differs",
+                                    isNoted
+                                            ? "delete " + note.orElseThrow()
+                                            : "restart this process"));
+        }
+        if (found.isEmpty()) {
+            DurableFiles.createDirectories(root);
+            key = fileKey();
+            found = mark(UUID.randomUUID().toString());
+        }
+        if (!id.isEmpty() && !id.equals(found)) {
+            LOG.warn("{} has been replaced, and is used as the store from now on", root);
+        }
+        id = found;
+        folder = key;
+        if (!id.equals(expected)) {
+            writeNote();
+        }
+    }
+
+    /**
+     * Checks the folder, and writes the id and the note again if they are missing. Call it every
+     * few seconds.
+     */
+    public synchronized void maintain() throws IOException {
+        check();
+        // The same folder may have been emptied or restored.
+        String found = read(root.resolve(FILE));
+        check();
+        if (found.isEmpty()) {
+            found = mark(id.isEmpty() ? UUID.randomUUID().toString() : id);
+        }
+        boolean hasChanged = !found.isEmpty() && !found.equals(id);
+        id = hasChanged ? found : id;
+        roundsWithoutNote = id.equals(noted()) ? 0 : roundsWithoutNote + 1;
+        if (hasChanged || roundsWithoutNote >= ROUNDS_WITHOUT_NOTE) {
+            writeNote();
+        }
+    }
+
+    /** Gives the store an id, unless another process is faster; empty if it cannot be written. */
+    private String mark(String newId) throws IOException {
+        Path file = root.resolve(FILE);
+        try {
+            write(file, newId, false);
+        } catch (IOException e) {
+            LOG.debug("cannot write {}: {}", file, FileFailure.describe(e));
+        }
+        return read(file);
+    }
+
+    /** The id in the note; empty if there is no note, or if it is about another path. */
+    private String noted() throws IOException {
+        if (note.isEmpty() || !Files.isDirectory(note.get().getParent())) {
+            return "";
+        }
+        String[] idAndPath = read(note.get()).split(" ", 2);
+        return idAndPath.length == 2 && idAndPath[1].equals(root.toString()) ? idAndPath[0] : "";
+    }
+
+    private void writeNote() {
+        roundsWithoutNote = 0;
+        isNoted = false;
+        if (note.isPresent() && !id.isEmpty()) {
+            try {
+                DurableFiles.createDirectories(note.get().getParent());
+                write(note.get(), id + " " + root, true);
+                isNoted = true;
+            } catch (IOException e) {
+                LOG.debug("cannot write {}: {}", note.get(), FileFailure.describe(e));
+            }
+        }
+    }
+
+    private static void write(Path file, String line, boolean replaces) throws IOException {
+        Path temporary = file.resolveSibling(".tmp." + UUID.randomUUID());
+        try {
+            Files.writeString(temporary, line + "\n");
+            DurableFiles.force(temporary);
+            if (replaces || !link(file, temporary)) {
+                DurableFiles.replace(temporary, file);
+            }
+            DurableFiles.forceDirectory(file.getParent());
+        } finally {
+            Files.deleteIfExists(temporary);
+        }
+    }
+
+    /** Creates a file atomically; false if it is empty, or the file system has no hard links. */
+    private static boolean link(Path file, Path content) throws IOException {
+        try {
+            Files.createLink(file, content);
+            return true;
+        } catch (FileAlreadyExistsException e) {
+            return !read(file).isEmpty();
+        } catch (IOException | UnsupportedOperationException e) {
+            return false;
+        }
+    }
+
+    private static String read(Path file) throws IOException {
+        try {
+            return new String(Files.readAllBytes(file), StandardCharsets.UTF_8).strip();
+        } catch (NoSuchFileException e) {
+            return "";
+        }
+    }
+
+    /** Null if the folder is missing, or if the file system has no keys. */
+    private Object fileKey() throws IOException {
+        try {
+            return Files.readAttributes(root, BasicFileAttributes.class).fileKey();
+        } catch (NoSuchFileException e) {
+            return null;
+        }
+    }
+}
