@@ -94,7 +94,12 @@ final class ConfigurationCheck {
         }
         try {
             warnings.addAll(
-                    TenantLimits.parse(file, text, overrides, loaded.expandEnvironment())
+                    TenantLimits.parse(
+                                    file,
+                                    text,
+                                    overrides,
+                                    loaded.expandEnvironment(),
+                                    loaded.compactorRetention())
                             .warnings());
         } catch (ConfigException e) {
             problems.addAll(e.problems());

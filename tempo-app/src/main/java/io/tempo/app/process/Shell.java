@@ -97,7 +97,7 @@ final class Shell implements AutoCloseable {
         gate = security.gate();
         try {
             listeners = new Listeners(config.server(), config.internalServer(), gate, requests);
-            overrides = Overrides.start(config.overrides(), loaded.expandEnvironment(), metrics);
+            overrides = Overrides.start(loaded, metrics);
         } catch (IOException | RuntimeException e) {
             security.close();
             throw e;
@@ -300,6 +300,11 @@ final class Shell implements AutoCloseable {
     void onStart(String activity, Startup.Step step) {
         requireNotListening();
         startup.add(activity, step);
+    }
+
+    /** Replaces the activity that {@code /ready} names for the current step of the start. */
+    void startingWith(String activity) {
+        readiness.startingWith(activity);
     }
 
     private void requireNotListening() {

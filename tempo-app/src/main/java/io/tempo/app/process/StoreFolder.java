@@ -42,6 +42,7 @@ final class StoreFolder {
                 "checking the folder of the blocks",
                 () -> {
                     while (!task.runOnce() && needsStoreToStart(config)) {
+                        shell.startingWith("waiting for its store: " + task.problem().orElse(""));
                         pause();
                     }
                     task.start(INTERVAL);

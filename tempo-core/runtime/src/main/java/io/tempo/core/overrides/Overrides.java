@@ -6,6 +6,7 @@ import io.tempo.core.config.Limits;
 import io.tempo.core.config.OverridesConfig;
 import io.tempo.core.config.UserOverridesConfig;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.config.loader.TenantLimits;
 import io.tempo.core.config.loader.UserLimits;
 import io.tempo.core.config.schema.ConfigException;
@@ -43,6 +44,7 @@ public final class Overrides implements AutoCloseable {
 
     private final OverridesConfig config;
     private final boolean expandEnvironment;
+    private final Optional<Duration> compactorRetention;
     private final PeriodicTask reloader;
 
     /** The text of the last valid version; null before. Guarded by this. */
@@ -56,7 +58,9 @@ public final class Overrides implements AutoCloseable {
     private Section defaultSection;
     private volatile Map<TenantId, Limits> overlaid = Map.of();
 
-    private Overrides(OverridesConfig config, boolean expandEnvironment, MeterRegistry metrics) {
+    private Overrides(
+            OverridesConfig config, boolean expandEnvironment, Optional<Duration> compactorRetention, MeterRegistry metrics) {
+        this.compactorRetention = compactorRetention;
         this.config = config;
         this.expandEnvironment = expandEnvironment;
         this.reloader =
@@ -75,7 +79,17 @@ public final class Overrides implements AutoCloseable {
      */
     public static Overrides start(
             OverridesConfig config, boolean expandEnvironment, MeterRegistry metrics) {
-        Overrides overrides = new Overrides(config, expandEnvironment, metrics);
+        return start(config, expandEnvironment, Optional.empty(), metrics);
+    }
+
+    /** Likewise, for a server's configuration, which may be one of Tempo 2. */
+    public static Overrides start(LoadedConfig loaded, MeterRegistry metrics) {
+        return start(loaded.config().overrides(), loaded.expandEnvironment(), loaded.compactorRetention(), metrics);
+    }
+
+    private static Overrides start(
+            OverridesConfig config, boolean expandEnvironment, Optional<Duration> compactorRetention, MeterRegistry metrics) {
+        Overrides overrides = new Overrides(config, expandEnvironment, compactorRetention, metrics);
         if (overrides.hasFile()) {
             overrides.load();
             if (config.perTenantOverridePeriod().isPositive()) {
@@ -89,7 +103,7 @@ public final class Overrides implements AutoCloseable {
     public static Overrides of(Limits defaults) {
         UserOverridesConfig none = ConfigLoader.defaults().overrides().userConfigurableOverrides();
         OverridesConfig config = new OverridesConfig(defaults, "", Duration.ZERO, none, false);
-        return new Overrides(config, false, new SimpleMeterRegistry());
+        return new Overrides(config, false, Optional.empty(), new SimpleMeterRegistry());
     }
 
     /** What the tenant may do now. */
@@ -191,7 +205,7 @@ public final class Overrides implements AutoCloseable {
         String file = config.perTenantOverrideConfig();
         String text = TenantLimits.read(file);
         if (!text.equals(lastText)) {
-            tenants = TenantLimits.parse(file, text, config, expandEnvironment);
+            tenants = TenantLimits.parse(file, text, config, expandEnvironment, compactorRetention);
             merge();
             boolean first = lastText == null;
             lastText = text;

@@ -2,9 +2,11 @@ package io.tempo.core.config.loader;
 
 import io.tempo.core.config.schema.Schema;
 import io.tempo.core.config.schema.SchemaNode;
+import io.tempo.core.model.GoDuration;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Finds the keys that a file leaves out, and whose default has changed since Tempo 2.0. */
 final class ChangedDefaults {
@@ -23,6 +25,7 @@ final class ChangedDefaults {
         List<String> warnings = receivers(file, isOld);
         if (isOld) {
             warnings.addAll(others(file));
+            entriesRetention(file).ifPresent(warnings::add);
         }
         return warnings;
     }
@@ -61,6 +64,30 @@ final class ChangedDefaults {
                             + " to Tempo 2.6 they were kept whole, as with the value 0");
         }
         return warnings;
+    }
+
+    /** The migrated file is no longer one of Tempo 2, so {@link InheritedLimits} cannot help. */
+    private static Optional<String> entriesRetention(YamlTree file) {
+        String defaults = YamlTree.text(file.get("overrides.defaults.compaction.block_retention"));
+        String stated = YamlTree.text(file.get("backend_worker.compaction.block_retention"));
+        String compactor = stated.isEmpty() ? "336h" : stated;
+        if (YamlTree.text(file.get("overrides.per_tenant_override_config")).isEmpty()
+                || defaults.isEmpty()
+                || areEqual(defaults, "0s")
+                || areEqual(defaults, compactor)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "a tenant's entry without compaction.block_retention now inherits %s from overrides.defaults; in Tempo 2 it had the compactor's %s. Set that key in each entry of the runtime file before you use the result"
+                        .formatted(defaults, compactor));
+    }
+
+    private static boolean areEqual(String duration, String other) {
+        try {
+            return GoDuration.parseWithDays(duration).equals(GoDuration.parseWithDays(other));
+        } catch (IllegalArgumentException e) {
+            return duration.equals(other); // such as a reference to the environment
+        }
     }
 
     private static void endpoints(

@@ -345,7 +345,8 @@ public final class ConfigLoader {
                 line.expandEnvironment(),
                 line.healthUrl(),
                 new EffectiveConfig(values, defaults),
-                Map.copyOf(positions));
+                Map.copyOf(positions),
+                isConverted);
     }
 
     /** Whether to go on without the key's effect would leave open what somebody meant to close. */

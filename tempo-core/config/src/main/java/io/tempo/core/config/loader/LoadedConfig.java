@@ -4,8 +4,10 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.schema.ConfigProblem;
 import io.tempo.core.config.schema.Position;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The result of parsing a command line.
@@ -19,6 +21,7 @@ import java.util.Map;
  * @param healthUrl the URL that {@link Mode#HEALTH} probes
  * @param effective every key with its value, for the status page
  * @param positions where each key was written, by its path
+ * @param isConverted whether the file is one of Tempo 2, and was converted in memory
  */
 public record LoadedConfig(
         Mode mode,
@@ -28,7 +31,8 @@ public record LoadedConfig(
         boolean expandEnvironment,
         String healthUrl,
         EffectiveConfig effective,
-        Map<String, Position> positions) {
+        Map<String, Position> positions,
+        boolean isConverted) {
 
     /** The action that the command line requests. */
     public enum Mode {
@@ -42,6 +46,11 @@ public record LoadedConfig(
         HELP,
         /** Probe {@code healthUrl}; exit with 0 if it answers 200, otherwise with 1. */
         HEALTH
+    }
+
+    /** The retention that Tempo 2 gave to tenants' entries without one; empty for other files. */
+    public Optional<Duration> compactorRetention() {
+        return isConverted ? Optional.of(config.backendWorker().compaction().blockRetention()) : Optional.empty();
     }
 
     /** One line for each default in force that would be another without a configuration file. */

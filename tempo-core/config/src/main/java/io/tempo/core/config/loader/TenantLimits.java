@@ -12,17 +12,18 @@ import io.tempo.core.config.schema.ExpandedValues;
 import io.tempo.core.config.schema.Position;
 import io.tempo.core.config.schema.Rendering;
 import io.tempo.core.config.schema.Schema;
-import io.tempo.core.config.schema.SchemaNode;
 import io.tempo.core.config.schema.Section;
 import io.tempo.core.config.schema.YamlDocument;
 import io.tempo.core.config.schema.YamlNode;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -64,6 +65,20 @@ public record TenantLimits(
      */
     public static TenantLimits parse(
             String source, String text, OverridesConfig config, boolean expandEnvironment) {
+        return parse(source, text, config, expandEnvironment, Optional.empty());
+    }
+
+    /**
+     * Likewise, for a main file that may be one of Tempo 2.
+     *
+     * @param compactorRetention see {@link LoadedConfig#compactorRetention}
+     */
+    public static TenantLimits parse(
+            String source,
+            String text,
+            OverridesConfig config,
+            boolean expandEnvironment,
+            Optional<Duration> compactorRetention) {
         YamlNode.Mapping root =
                 YamlDocument.parse(
                         source,
@@ -71,18 +86,20 @@ public record TenantLimits(
                                 ? Environment.expand(source, text, System.getenv())
                                 : ExpandedText.of(text));
         try {
-            return of(root, config, List.of());
+            return of(root, config, compactorRetention, List.of());
         } catch (ConfigException invalid) {
             // The conversion of a main file of Tempo 2 sets that key.
             if (!config.enableLegacyOverrides() || !(root.get("overrides") instanceof YamlNode.Mapping tenants)) {
                 throw invalid;
             }
             var converted = ConfigMigration.convertTenants(root, tenants).orElseThrow(() -> invalid);
-            return of(converted.root(), config, converted.notes());
+            return of(converted.root(), config, compactorRetention, converted.notes());
         }
     }
 
-    private static TenantLimits of(YamlNode.Mapping root, OverridesConfig config, List<String> notes) {
+    private static TenantLimits of(
+            YamlNode.Mapping root, OverridesConfig config, Optional<Duration> compactorRetention, List<String> notes) {
+        InheritedLimits inherited = new InheritedLimits(config.defaults().compaction(), compactorRetention);
         List<ConfigProblem> problems = new ArrayList<>();
         List<ConfigProblem> warnings = new ArrayList<>();
         notes.forEach(note -> warnings.add(new ConfigProblem(root.position(), "", note)));
@@ -100,7 +117,7 @@ public record TenantLimits(
             switch (ExpandedValues.yaml(entry.value())) {
                 case YamlNode.Mapping tenants -> {
                     Reader reader =
-                            new Reader(config, problems, warnings, byTenant, new HashSet<>(), yaml);
+                            new Reader(config, inherited, problems, warnings, byTenant, new HashSet<>(), yaml);
                     tenants.entries().forEach(reader::tenant);
                 }
                 case YamlNode.Scalar s when s.isNull() -> {}
@@ -115,6 +132,7 @@ public record TenantLimits(
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
+        inherited.warnings().forEach(text -> warnings.add(new ConfigProblem(root.position(), "", text)));
         Map<String, Limits> limits = new HashMap<>();
         byTenant.forEach((tenant, section) -> limits.put(tenant, Limits.of(section)));
         return new TenantLimits(
@@ -123,6 +141,7 @@ public record TenantLimits(
 
     private record Reader(
             OverridesConfig config,
+            InheritedLimits inherited,
             List<ConfigProblem> problems,
             List<ConfigProblem> warnings,
             Map<String, Section> byTenant,
@@ -159,6 +178,7 @@ public record TenantLimits(
             }
             Section limits = Section.zero(Schema.LIMITS);
             fallBack(limits, config.defaults());
+            inherited.copyTo(limits.section("compaction"));
             Decoder decoder = new Decoder();
             decoder.decode(scoped, limits, path);
             List<ConfigProblem> wrong = new ArrayList<>(decoder.problems());
@@ -170,6 +190,7 @@ public record TenantLimits(
                 return;
             }
             warnings.addAll(decoder.warnings());
+            inherited.note(entry.key(), key -> decoder.positions().containsKey(path + ".compaction." + key));
             if ((Long) limits.at("ingestion.rate_limit_bytes") == 0) {
                 warnings.add(
                         new ConfigProblem(
@@ -214,24 +235,6 @@ public record TenantLimits(
                     generator.nativeHistogramMinResetDuration());
             limits.setAt(
                     "metrics_generator.span_name_sanitization", generator.spanNameSanitization());
-            inherit(limits.section("compaction"), defaults.compaction());
-        }
-
-        /** An entry that only sets a rate limit must not change how long data is kept. */
-        private static void inherit(Section compaction, Limits.Compaction defaults) {
-            compaction.set("block_retention", defaults.blockRetention());
-            compaction.set("compaction_window", defaults.compactionWindow());
-            compaction.set("compaction_disabled", defaults.compactionDisabled());
-            compaction.set("max_bytes", defaults.maxBytes());
-            var schema = (SchemaNode.Block) compaction.schema().children().get("trace_retention");
-            List<Section> rules = new ArrayList<>();
-            for (Limits.TraceRetention rule : defaults.traceRetention()) {
-                Section section = Section.zero(schema);
-                section.set("query", rule.query());
-                section.set("retention", rule.retention());
-                rules.add(section);
-            }
-            compaction.set("trace_retention", List.copyOf(rules));
         }
 
         private static String text(RateStrategy strategy) {

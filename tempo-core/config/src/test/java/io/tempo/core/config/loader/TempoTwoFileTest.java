@@ -51,6 +51,71 @@ final class TempoTwoFileTest {
                 .contains("compactor must have stopped");
     }
 
+    private static TenantLimits entries(LoadedConfig loaded) {
+        String yaml =
+                """
+                overrides:
+                  scoped: {ingestion: {rate_limit_bytes: 1}}
+                  stated: {ingestion: {rate_limit_bytes: 1}, compaction: {block_retention: 1h}}
+                """;
+        return TenantLimits.parse(
+                "tenants", yaml, loaded.config().overrides(), false, loaded.compactorRetention());
+    }
+
+    /** An entry's retention of 0 stands for the compactor's. */
+    @ParameterizedTest
+    @CsvSource({"720h, 48h, 0", "48h, 720h, 720", "0s, 48h, 0", "720h, 0s, 0"})
+    void entryWithoutARetentionGetsTheLongerOne(String compactor, String defaults, int hours)
+            throws IOException {
+        String limits =
+                "overrides: {defaults: {compaction: {block_retention: %s}}}".formatted(defaults);
+
+        var byTenant = entries(load(OLD.replace("48h", compactor) + RECEIVERS + limits)).byTenant();
+
+        assertThat(byTenant.get("scoped").compaction().blockRetention()).hasHours(hours);
+        assertThat(byTenant.get("stated").compaction().blockRetention()).hasHours(1);
+    }
+
+    @Test
+    void limitsThatTempoTwoDidNotInheritAreNamedOnce() throws IOException {
+        String limits = "overrides: {defaults: {compaction: {compaction_window: 2h}}}";
+
+        TenantLimits converted = entries(load(OLD + RECEIVERS + limits));
+
+        assertThat(converted.byTenant().get("scoped").compaction().compactionWindow()).hasHours(2);
+        assertThat(converted.warnings())
+                .singleElement()
+                .asString()
+                .contains("compaction.compaction_window", "scoped, stated");
+    }
+
+    @Test
+    void entryOfAFileThatIsNotConvertedInheritsWithoutAWarning() throws IOException {
+        TenantLimits limits =
+                entries(
+                        load(
+                                OLD.replace("compactor", "backend_worker")
+                                        + "overrides: {defaults: {compaction: {block_retention:"
+                                        + " 1h}}}"));
+
+        assertThat(limits.byTenant().get("scoped").compaction().blockRetention()).hasHours(1);
+        assertThat(limits.warnings()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"24h, true", "48h, false"})
+    void migrationWarnsIfEntriesWouldGetAnotherRetention(String defaults, boolean warns) {
+        String limits =
+                "overrides: {per_tenant_override_config: t.yaml, defaults: {compaction:"
+                    + " {block_retention: %s}}}";
+
+        List<String> warnings =
+                ConfigMigration.migrate("old", OLD + limits.formatted(defaults)).warnings();
+
+        assertThat(warnings.stream().anyMatch(line -> line.contains("block_retention")))
+                .isEqualTo(warns);
+    }
+
     @Test
     void variablesAreExpandedBeforeTheConversion() throws IOException {
         String yaml = "compactor:\n  compaction:\n    block_retention: ${KEEP}\n" + RECEIVERS;

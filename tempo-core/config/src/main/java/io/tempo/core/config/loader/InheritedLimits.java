@@ -1,0 +1,103 @@
+package io.tempo.core.config.loader;
+
+import io.tempo.core.config.Limits;
+import io.tempo.core.config.schema.SchemaNode;
+import io.tempo.core.config.schema.Section;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * The keys of {@code compaction} that a tenant's entry takes from {@code overrides.defaults}. An
+ * entry that only sets a rate limit must not change how long data is kept.
+ *
+ * <p>In Tempo 2 an entry inherits none of them, and has the compactor's retention. With a file of
+ * Tempo 2 the longer retention applies, so that no block is deleted which Tempo 2 kept.
+ */
+final class InheritedLimits {
+
+    private static final String RETENTION = "block_retention";
+    private static final int NAMED_TENANTS = 5;
+
+    private final Limits.Compaction defaults;
+
+    /** Zero for the retention of all tenants. */
+    private final Duration retention;
+
+    /** The keys that have another value than in Tempo 2, with the entries that inherit them. */
+    private final Map<String, List<String>> differing = new LinkedHashMap<>();
+
+    InheritedLimits(Limits.Compaction defaults, Optional<Duration> compactorRetention) {
+        this.defaults = defaults;
+        Duration own = defaults.blockRetention();
+        // The compactor's zero means forever.
+        boolean compactorKeepsAsLong =
+                compactorRetention
+                        .filter(time -> time.isZero() || time.compareTo(own) >= 0)
+                        .isPresent();
+        this.retention = compactorKeepsAsLong ? Duration.ZERO : own;
+        if (compactorRetention.isPresent()) {
+            watch(RETENTION, !retention.isZero());
+            watch("compaction_window", !defaults.compactionWindow().isZero());
+            watch("compaction_disabled", defaults.compactionDisabled());
+            watch("max_bytes", defaults.maxBytes() != 0);
+            watch("trace_retention", !defaults.traceRetention().isEmpty());
+        }
+    }
+
+    private void watch(String key, boolean isSet) {
+        if (isSet) {
+            differing.put(key, new ArrayList<>());
+        }
+    }
+
+    /** Sets the values that an entry's own keys then replace. */
+    void copyTo(Section compaction) {
+        compaction.set(RETENTION, retention);
+        compaction.set("compaction_window", defaults.compactionWindow());
+        compaction.set("compaction_disabled", defaults.compactionDisabled());
+        compaction.set("max_bytes", defaults.maxBytes());
+        var schema = (SchemaNode.Block) compaction.schema().children().get("trace_retention");
+        List<Section> rules = new ArrayList<>();
+        for (Limits.TraceRetention rule : defaults.traceRetention()) {
+            Section section = Section.zero(schema);
+            section.set("query", rule.query());
+            section.set("retention", rule.retention());
+            rules.add(section);
+        }
+        compaction.set("trace_retention", List.copyOf(rules));
+    }
+
+    /** Records which keys of {@code compaction} an entry leaves out. */
+    void note(String tenant, Predicate<String> isStated) {
+        differing.forEach(
+                (key, tenants) -> {
+                    if (!isStated.test(key)) {
+                        tenants.add(tenant);
+                    }
+                });
+    }
+
+    /** One line for each inherited key that Tempo 2 would not inherit. */
+    List<String> warnings() {
+        return differing.entrySet().stream()
+                .filter(key -> !key.getValue().isEmpty())
+                .map(
+                        key ->
+                                "compaction.%s is inherited from overrides.defaults, which Tempo 2 did not do, by the entries of %s"
+                                        .formatted(key.getKey(), names(key.getValue())))
+                .toList();
+    }
+
+    private static String names(List<String> tenants) {
+        int more = tenants.size() - NAMED_TENANTS;
+        return more > 0
+                ? String.join(", ", tenants.subList(0, NAMED_TENANTS)) + " and " + more + " more"
+                : String.join(", ", tenants);
+    }
+}
