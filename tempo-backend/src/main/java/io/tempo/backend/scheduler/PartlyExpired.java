@@ -31,10 +31,7 @@ final class PartlyExpired {
 
     /** Whether a block must be rewritten to drop expired traces. */
     boolean test(BlockMeta block, Lifetime lifetime, Instant now) {
-        if (lifetime.traces().isEmpty()
-                || lifetime.isOver(now)
-                || block.version() == null
-                || !block.version().isWritable()) {
+        if (lifetime.traces().isEmpty() || lifetime.isOver(now) || block.version() == null) {
             return false;
         }
         ExpiredTraces expired = lifetime.expired(now);

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
+import io.tempo.backend.job.BlockJob;
+import io.tempo.backend.job.JobKind;
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.block.BlockMeta;
@@ -139,6 +141,30 @@ class ChangedRulesTest {
     }
 
     @Test
+    void tracesInVParquet3BlocksExpireAfterTheDeletionDelayOfAnUpgrade() throws IOException {
+        use(rule(1, 24));
+        pass(25);
+        BlockMeta block = world.block(world.clock.instant().minus(Duration.ofDays(3)), 1, 21);
+        ObjectNode meta = BlockMetaJson.toJsonNode(block).put("format", "vParquet3");
+        world.store().publish(BlockMetaJson.fromJsonNode(meta, BlockStore.META));
+
+        upgrade("lastPass", "policies", "holds", "checkedRules");
+        server.poller.poll();
+        server.turn();
+        assertThat(server.scheduler.next("a")).isEmpty();
+        assertThat(server.scheduler.status()).contains("vParquet3");
+        restart();
+        assertThat(pass(23)).isZero();
+
+        world.pass(Duration.ofHours(1));
+        server.poller.poll();
+        server.turn();
+        BlockJob job = server.scheduler.next("a").orElseThrow();
+        assertThat(job.kind()).isEqualTo(JobKind.RETENTION);
+        assertThat(job.inputs()).extracting(BlockMeta::blockId).containsExactly(block.blockId());
+    }
+
+    @Test
     void anUpgradeDelaysNothingIfNoTraceCanHaveBeenSkipped() throws IOException {
         rewrittenByVersion09(world.block(1, 21));
         use(rule(1, 6));
@@ -164,9 +190,13 @@ class ChangedRulesTest {
 
     /** Restarts with only those fields of the state that 0.9 wrote. */
     private void upgrade() throws IOException {
+        upgrade("lastPass", "policies", "holds");
+    }
+
+    private void upgrade(String... fields) throws IOException {
         server.scheduler.close();
         var state = Json.MAPPER.readTree(world.objects.get(BackendScheduler.STATE));
-        ((ObjectNode) state.findValue("retention")).retain("lastPass", "policies", "holds");
+        ((ObjectNode) state.findValue("retention")).retain(fields);
         world.objects.put(BackendScheduler.STATE, Json.MAPPER.writeValueAsBytes(state));
         server = world.new Server("a");
     }

@@ -54,6 +54,7 @@ class SchedulerStateJsonTest {
                                                 "why",
                                                 NOW,
                                                 Duration.ofMillis(1500))),
+                                true,
                                 true),
                         List.of(job),
                         List.of(

@@ -10,6 +10,7 @@ import io.tempo.backend.scheduler.state.RetentionState.Hold;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.block.BlockVersion;
 import io.tempo.core.config.Limits;
 import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
@@ -116,7 +117,7 @@ public final class RetentionHolds {
             return Instant.EPOCH;
         }
         RetentionState state = state();
-        if (!state.checkedRules() || !describe(policy).equals(state.policy(tenant))) {
+        if (!state.isUpgraded() || !describe(policy).equals(state.policy(tenant))) {
             return Instant.EPOCH;
         }
         return Stream.concat(Stream.of(now), state.holds(tenant).stream().map(Hold::trustedUntil))
@@ -177,7 +178,7 @@ public final class RetentionHolds {
             if (!policy.equals(common)) {
                 policies.put(tenant.id().value(), policy);
             }
-            if (clockIsSteady && !before.checkedRules() && before.lastPass() != null) {
+            if (clockIsSteady && !before.isUpgraded() && before.lastPass() != null) {
                 holdForSkippedTraces(tenant, now).ifPresent(holds::add);
             }
             Optional<String> change = change(tenant).or(() -> ofAny);
@@ -218,7 +219,7 @@ public final class RetentionHolds {
                 clockIsSteady
                         && (isDue
                                 || gap
-                                || !before.checkedRules()
+                                || !before.isUpgraded()
                                 || !policies.equals(before.policies()));
         store(recorded ? after.withPass(now, policies) : after);
         if (recorded) {
@@ -227,9 +228,9 @@ public final class RetentionHolds {
     }
 
     /**
-     * Up to 0.9, a changed rule skipped the blocks that were rewritten before the change. Their
-     * traces expire after an upgrade although the configuration is the same, so this is delayed
-     * however few they are.
+     * Up to 0.9, a changed rule skipped the blocks that were rewritten before the change. Up to
+     * 0.10, all rules skipped vParquet3 blocks. Their traces expire after an upgrade although the
+     * configuration is the same, so this is delayed however few they are.
      */
     private Optional<Hold> holdForSkippedTraces(RetentionPlan.Tenant tenant, Instant now) {
         RetentionPolicy policy = tenant.policy().retention();
@@ -237,9 +238,11 @@ public final class RetentionHolds {
             return Optional.empty();
         }
         int blocks = 0;
+        boolean checkedRules = state().checkedRules();
         for (BlockMeta block : tenant.live()) {
             ExpiredTraces expired = policy.of(block, state().since()).expired(now);
-            if (block.compactionLevel() > 0
+            boolean isVParquet3 = block.version() == BlockVersion.VPARQUET3;
+            if ((isVParquet3 || (!checkedRules && block.compactionLevel() > 0))
                     && expired != null
                     && !expired.areCoveredBy(block.retentionApplied())) {
                 blocks++;
@@ -250,7 +253,11 @@ public final class RetentionHolds {
         }
         Duration delay = context.settings().bulkDeleteDelay();
         String detail =
-                "version 0.9 or earlier may have skipped traces that trace_retention expires";
+                checkedRules
+                        ? "version 0.10 skipped the traces of vParquet3 that trace_retention"
+                              + " expires"
+                        : "version 0.9 or earlier may have skipped traces that trace_retention"
+                              + " expires";
         LOG.warn(
                 "{} in {} blocks of tenant {}. The current rules are applied to these blocks after"
                         + " {} of running time (backend_worker.compaction.bulk_delete_delay)",

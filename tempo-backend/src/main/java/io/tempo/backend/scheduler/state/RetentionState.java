@@ -21,16 +21,19 @@ import java.util.UUID;
  * @param holds oldest first
  * @param checkedRules whether that pass has compared the rules of {@code trace_retention} with
  *     those that blocks were rewritten under. Versions up to 0.9 did not, and drop this field
+ * @param checkedVersions likewise for vParquet3 blocks, which versions up to 0.10 skipped
  */
 public record RetentionState(
         Instant since,
         Instant lastPass,
         Map<String, String> policies,
         List<Hold> holds,
-        boolean checkedRules) {
+        boolean checkedRules,
+        boolean checkedVersions) {
 
     public static final String OTHER_TENANTS = "";
-    static final RetentionState NONE = new RetentionState(null, null, Map.of(), List.of(), false);
+    static final RetentionState NONE =
+            new RetentionState(null, null, Map.of(), List.of(), false, false);
 
     /** The change that made many blocks expire at once. */
     public enum Cause {
@@ -76,20 +79,26 @@ public record RetentionState(
         return holds.stream().filter(hold -> hold.tenant().equals(tenant)).toList();
     }
 
+    /** Whether a pass has looked for all the traces that earlier versions skipped. */
+    public boolean isUpgraded() {
+        return checkedRules && checkedVersions;
+    }
+
     /** Whether a hold is still in force; false for null. */
     public boolean isHeld(UUID hold) {
         return holds.stream().anyMatch(candidate -> candidate.id().equals(hold));
     }
 
     public RetentionState withSince(Instant time) {
-        return new RetentionState(time, lastPass, policies, holds, checkedRules);
+        return new RetentionState(time, lastPass, policies, holds, checkedRules, checkedVersions);
     }
 
     public RetentionState withPass(Instant time, Map<String, String> newPolicies) {
-        return new RetentionState(since, time, newPolicies, holds, true);
+        return new RetentionState(since, time, newPolicies, holds, true, true);
     }
 
     public RetentionState withHolds(List<Hold> newHolds) {
-        return new RetentionState(since, lastPass, policies, newHolds, checkedRules);
+        return new RetentionState(
+                since, lastPass, policies, newHolds, checkedRules, checkedVersions);
     }
 }

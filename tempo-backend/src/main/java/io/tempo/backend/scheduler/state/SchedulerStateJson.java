@@ -67,6 +67,7 @@ public final class SchedulerStateJson {
             node.put("lastPass", retention.lastPass().toString());
         }
         node.put("checkedRules", retention.checkedRules());
+        node.put("checkedVersions", retention.checkedVersions());
         ObjectNode policies = node.putObject("policies");
         new TreeMap<>(retention.policies()).forEach(policies::put);
         ArrayNode holds = node.putArray("holds");
@@ -92,7 +93,8 @@ public final class SchedulerStateJson {
                 optionalTime(node, "lastPass"),
                 policies,
                 list(node.path("holds"), SchedulerStateJson::hold),
-                node.path("checkedRules").asBoolean());
+                node.path("checkedRules").asBoolean(),
+                node.path("checkedVersions").asBoolean());
     }
 
     private static RetentionState.Hold hold(JsonNode node) {
