@@ -3,8 +3,8 @@ import { countOf } from './metrics';
 import { requestsOf } from './requests';
 import { END_OF_TIME, type SearchAnswer } from './search';
 
-/** The most ids that a redaction takes. */
-const MOST_IDS = 10_000;
+/** More traces are counted by a metrics query. */
+const MOST_LISTED = 10_000;
 const LOOK_EVERY_MILLIS = 500;
 const ROOTS = '{ nestedSetParent < 0 }';
 const ALL_TIME = { start: 1, end: END_OF_TIME };
@@ -12,8 +12,7 @@ const ALL_TIME = { start: 1, end: END_OF_TIME };
 /** The traces that a tenant has at one moment. */
 export interface StoredTraces {
   count: number;
-  /** The redaction's selector. Ids spare every later trace; too many traces are selected by their start instead. */
-  selector: { traceIds: string[] } | { query: string; end: string };
+  isEstimate: boolean;
 }
 
 interface Redaction {
@@ -24,24 +23,23 @@ interface Redaction {
 }
 
 export async function storedTraces(signal: AbortSignal): Promise<StoredTraces> {
-  const parameters = { q: '{ }', ...ALL_TIME, limit: MOST_IDS, spss: 1, page: 'first' };
+  const parameters = { q: '{ }', ...ALL_TIME, limit: MOST_LISTED, spss: 1, page: 'first' };
   const { traces = [], nextPage, message } = await askJson<SearchAnswer>('api/search', parameters, signal);
   if (!nextPage && !message) {
-    return { count: traces.length, selector: { traceIds: traces.map(({ traceID }) => traceID) } };
+    return { count: traces.length, isEstimate: false };
   }
-  const end = new Date();
-  const range = { start: 1, end: Math.ceil(end.getTime() / 1000) };
-  const [roots, all] = await Promise.all([countOf(ROOTS, range, signal), requestsOf('{ }', range, signal)]);
-  const rootless = all.lacksRoots ? all.requests - (await requestsOf(ROOTS, range, signal)).requests : 0;
-  return { count: roots + rootless, selector: { query: '{ }', end: end.toISOString() } };
+  const [roots, all] = await Promise.all([countOf(ROOTS, ALL_TIME, signal), requestsOf('{ }', ALL_TIME, signal)]);
+  const rootless = all.lacksRoots ? all.requests - (await requestsOf(ROOTS, ALL_TIME, signal)).requests : 0;
+  return { count: roots + rootless, isEstimate: true };
 }
 
-/** Redacts traces, and resolves once no query finds them. `onWaiting` gets the server's current obstacle. */
-export async function redact({ selector }: StoredTraces, onWaiting: (obstacle?: string) => void): Promise<void> {
+/** Redacts all traces, and resolves once no query finds them. `onWaiting` gets the server's current obstacle. */
+export async function redactAll(onWaiting: (obstacle?: string) => void): Promise<void> {
   const response = await ask(apiAddress('api/redactions'), {
     method: 'POST',
     headers: { 'Content-Type': 'application/json' },
-    body: JSON.stringify({ ...selector, keepLaterSpans: true }),
+    // A search lists no log records without spans, and a time range would depend on a clock.
+    body: JSON.stringify({ query: '{ }', keepLaterSpans: true }),
   });
   let redaction = (await response.json()) as Redaction;
   while (redaction.state === 'rewriting') {

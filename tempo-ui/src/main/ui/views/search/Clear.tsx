@@ -1,9 +1,9 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 
-import { redact, storedTraces } from '../../api/clear';
+import { redactAll, storedTraces } from '../../api/clear';
 import { serverSettings } from '../../api/server';
 import { visible } from '../../api/values';
-import { about, count, time } from '../../parts/format';
+import { about, count } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
 import { useView } from '../../state/url';
@@ -36,7 +36,7 @@ function Confirmation({ tenant, onClose }: { tenant: string | undefined; onClose
     const report = (obstacle?: string) => setProgress(obstacle ? `Deleting: ${obstacle} …` : 'Deleting …');
     report();
     setFailure(undefined);
-    redact(stored!, report).then(
+    redactAll(report).then(
       () => location.reload(),
       (reason: unknown) => {
         setProgress(undefined);
@@ -44,22 +44,19 @@ function Confirmation({ tenant, onClose }: { tenant: string | undefined; onClose
       },
     );
   };
-  const end = stored && 'end' in stored.selector ? Date.parse(stored.selector.end) : undefined;
   return (
     <dialog ref={dialog} class="clear" aria-labelledby="clear-title" onClose={onClose}>
       <h2 id="clear-title">
-        {stored ? `Delete ${about(end !== undefined, count(stored.count, 'trace'))}?` : 'Counting the traces …'}
+        {stored ? `Delete ${about(stored.isEstimate, count(stored.count, 'trace'))}?` : 'Counting the traces …'}
       </h2>
       <p>
         {`These are all traces of ${tenant ? `the tenant ${visible(tenant)}` : 'this server'}, whatever the query and the time range. They cannot be restored. `}
-        {end === undefined
-          ? 'Spans that arrive afterwards are kept.'
-          : `Traces that begin after ${time(end)} are kept.`}
+        Spans that arrive after the deletion are kept.
       </p>
       {(failure ?? uncounted) !== undefined && <Problem failure={failure ?? uncounted} />}
       <form method="dialog">
         <button>{progress ? 'Close' : 'Cancel'}</button>{' '}
-        <button type="button" class="main" disabled={!stored?.count || progress !== undefined} onClick={remove}>
+        <button type="button" class="main" disabled={!stored || progress !== undefined} onClick={remove}>
           Delete
         </button>{' '}
         <span class="hint" role="status">

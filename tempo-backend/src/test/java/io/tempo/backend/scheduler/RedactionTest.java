@@ -272,6 +272,45 @@ class RedactionTest {
     }
 
     @Test
+    void copiesOfBlocksThatArriveBeforeTheRewriteEndsArePurgedToo() throws IOException {
+        List<UUID> local = new ArrayList<>();
+        simulation.recent =
+                new RecentSpans() {
+                    @Override
+                    public String mark(TenantId tenant) {
+                        return "";
+                    }
+
+                    @Override
+                    public boolean areStored(TenantId tenant, String mark) {
+                        return true;
+                    }
+
+                    @Override
+                    public Copies copies(TenantId tenant) {
+                        List<UUID> taken = List.copyOf(local);
+                        return () -> {
+                            local.removeAll(taken);
+                            return Optional.empty();
+                        };
+                    }
+                };
+        local.add(simulation.block(11).blockId());
+        Simulation.Server server = ready();
+        submit(server, query("{ }"), false);
+        for (int step = 0; step < 3; step++) {
+            server.turn();
+        }
+
+        local.add(simulation.block(21).blockId());
+        run(server);
+        run(server);
+
+        assertThat(simulation.spans()).isEmpty();
+        assertThat(local).isEmpty();
+    }
+
+    @Test
     void anotherProcessGoesOnWithIt() throws IOException {
         simulation.block(1, 11);
         simulation.block(12);

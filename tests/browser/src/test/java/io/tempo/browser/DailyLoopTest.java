@@ -5,7 +5,10 @@ import static io.tempo.browser.Shop.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
+import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FullSuite;
 
 import org.junit.jupiter.api.Test;
@@ -101,8 +104,14 @@ class DailyLoopTest {
         browser.click("nav a", "Search");
         browser.click(".summary button", "Clear");
         browser.see("dialog[open] h2", "Delete 20 traces?");
-        send("/shelves/3", 60, 0);
+        send("/shelves/future", -2 * 86_400, 0);
         browser.click("dialog[open] button", "Delete");
+        Eventually.until(
+                "the traces are deleted",
+                () ->
+                        !new String(tempo.get("/api/search?start=1&end=4294967295").body(), UTF_8)
+                                .contains("traceID"));
+        send("/shelves/3", 60, 0);
         browser.see(".summary", "1 request, none failed");
         browser.see(".found", "/shelves/3");
     }

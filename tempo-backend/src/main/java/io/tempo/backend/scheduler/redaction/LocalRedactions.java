@@ -108,6 +108,19 @@ public final class LocalRedactions {
         return new Report(own.copies != null, own.refreshed, own.purged, obstacle);
     }
 
+    /**
+     * Extends the purge to the blocks that were stored since, which the redaction rewrites too.
+     * Only the lease holder knows that the other processes will refresh their block lists
+     * afterwards.
+     */
+    void addLaterCopies(Redaction redaction) throws IOException {
+        Progress own = progress.get(redaction.id());
+        if (own.copies != null) {
+            own.copies = context.recent().copies(redaction.tenant());
+            own.purged = false;
+        }
+    }
+
     /** The mark of a redaction's recent spans; empty until {@link #advance} has got one. */
     Optional<String> mark(Redaction redaction) {
         return Optional.ofNullable(progress.get(redaction.id())).map(own -> own.mark);

@@ -322,6 +322,7 @@ public final class RedactionRun {
             if (obstacle.isPresent()) {
                 return obstacle;
             }
+            parts.local().addLaterCopies(redaction);
             parts.refresh().run(); // writes the tenant index that other processes read
             change(r -> r.rewrittenAt(context.clocks().now()));
             return Optional.empty();
