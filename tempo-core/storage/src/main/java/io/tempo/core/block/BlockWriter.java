@@ -6,6 +6,7 @@ import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ParquetWriter;
 import io.tempo.core.parquet.WrittenFile;
+import io.tempo.core.tasks.RateLimitedLogger;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -28,6 +29,8 @@ public final class BlockWriter implements AutoCloseable {
 
     static final String CREATED_BY = "tempo-java";
     private static final int REPLICATION_FACTOR = 1;
+    private static final RateLimitedLogger CLOCK_WARNINGS = new RateLimitedLogger(BlockWriter.class);
+
     private static final long NANOS = 1_000_000_000;
 
     private final BlockSpec spec;
@@ -230,6 +233,16 @@ public final class BlockWriter implements AutoCloseable {
         }
         long latestStart = written.latestStartNanos();
         boolean startsAfterEnd = !empty && Instant.EPOCH.plusNanos(latestStart).isAfter(end);
+        if (startsAfterEnd && lineage == null && end.equals(spec.latest())) {
+            CLOCK_WARNINGS.warn(
+                    spec.tenantId(),
+                    "spans of tenant {} start as late as {}, but their block ends at {}, shortly after their arrival:"
+                            + " this machine's clock is behind, or a sender's is ahead. Queries find them only if the"
+                            + " range includes their arrival, and retention counts from it",
+                    spec.tenantId(),
+                    Instant.EPOCH.plusNanos(latestStart),
+                    end);
+        }
         return new BlockMeta(
                 spec.version().format(),
                 spec.blockId(),
