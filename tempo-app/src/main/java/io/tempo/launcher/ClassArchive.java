@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -38,6 +39,10 @@ final class ClassArchive {
                 return List.of();
             }
             File archive = folder.resolve(Integer.toHexString(jar.hashCode()) + ".jsa").toFile();
+            // Others may be allowed to create files in the folder.
+            if (Files.exists(archive.toPath(), LinkOption.NOFOLLOW_LINKS) && !isOwnFile(archive.toPath())) {
+                Files.delete(archive.toPath());
+            }
             if (archive.length() < MIN_BYTES || !hasHeader(archive)) {
                 delete(archive);
                 deleteOldest(folder);
@@ -72,10 +77,14 @@ final class ClassArchive {
     }
 
     /** An archive is code, so root must not take one from the user who called sudo. */
-    private static boolean isOwn(Path folder) throws IOException {
-        String owner = Files.getOwner(folder).getName();
+    private static boolean isOwn(Path path) throws IOException {
+String owner = Files.getOwner(path).getName();
         // Windows puts the domain before the name.
         return owner.substring(owner.indexOf('\\') + 1).equals(System.getProperty("user.name"));
+    }
+
+    private static boolean isOwnFile(Path file) throws IOException {
+        return Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS) && isOwn(file);
     }
 
     private static void deleteOldest(Path folder) {

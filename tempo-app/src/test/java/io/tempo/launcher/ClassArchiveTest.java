@@ -2,6 +2,7 @@ package io.tempo.launcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -48,6 +49,20 @@ final class ClassArchiveTest {
         Path archive = write("a.jar", 26 << 20);
         Files.write(archive, new byte[4], StandardOpenOption.WRITE);
         assertThat(options("a.jar", folder)).contains("-XX:+AutoCreateSharedArchive");
+        assertThat(archive).doesNotExist();
+    }
+
+    @Test
+    void archiveOfAnotherUserIsNotLoaded() throws IOException {
+        Path archive = write("a.jar", 26 << 20);
+        try {
+            Files.setOwner(archive, archive.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody"));
+        } catch (IOException e) {
+            Assumptions.abort("only root can give a file to another user");
+        }
+
+        options("a.jar", folder);
+
         assertThat(archive).doesNotExist();
     }
 
