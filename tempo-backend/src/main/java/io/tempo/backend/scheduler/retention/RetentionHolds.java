@@ -255,9 +255,9 @@ public final class RetentionHolds {
         String detail =
                 checkedRules
                         ? "version 0.10 skipped the traces of vParquet3 that trace_retention"
-                              + " expires"
+                                + " expires"
                         : "version 0.9 or earlier may have skipped traces that trace_retention"
-                              + " expires";
+                                + " expires";
         LOG.warn(
                 "{} in {} blocks of tenant {}. The current rules are applied to these blocks after"
                         + " {} of running time (backend_worker.compaction.bulk_delete_delay)",

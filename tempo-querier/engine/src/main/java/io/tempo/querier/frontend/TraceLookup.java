@@ -213,13 +213,18 @@ public final class TraceLookup {
         Map<UUID, BlockMeta> byId = new LinkedHashMap<>();
         sources.blocks().forEach(meta -> byId.put(meta.blockId(), meta));
         Instant oldest = clock.instant().minus(compactedBlocksReadable);
+        Instant newest = clock.instant().plus(compactedBlocksReadable);
         TenantBlocks listed = sources.listed();
         // A block whose successor is lost can have traces that were redacted since.
         List<CompactedBlock> compacted =
                 sources.known().missing().isEmpty() ? listed.compacted() : List.of();
         for (CompactedBlock block : compacted) {
             UUID id = block.meta().blockId();
-            if (block.compactedTime().isAfter(oldest) && !listed.isReplaced(id)) {
+            // A clock that is behind the scheduler's must not bring back a redacted block.
+            if (block.compactedTime().isAfter(oldest)
+                    && block.compactedTime().isBefore(newest)
+                    && !sources.known().longCompacted().contains(id)
+                    && !listed.isReplaced(id)) {
                 byId.putIfAbsent(id, block.meta());
             }
         }

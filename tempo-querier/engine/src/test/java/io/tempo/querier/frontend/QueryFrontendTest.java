@@ -9,6 +9,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.storage.blocks.CompactedBlock;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.Series;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 import java.io.IOException;
@@ -570,6 +572,32 @@ final class QueryFrontendTest {
                                 .counter()
                                 .count())
                 .isEqualTo(1);
+    }
+
+    /** A redaction waits four polls for this, and the clock may stand before the block's mark. */
+    @ParameterizedTest
+    @CsvSource({"0, true", "60, false"})
+    void aLookupReadsABlockWithoutASuccessorForAtMostTwoPolls(int minutesAhead, boolean isRead) throws Exception {
+        FrontendKit emptied = new FrontendKit();
+        TenantId tenant = TenantId.SINGLE_TENANT;
+        for (int block = 0; block < FrontendKit.BLOCKS; block++) {
+            CompactedBlock marked =
+                    new CompactedBlock(
+                            emptied.store.meta(tenant, FrontendKit.id(block)),
+                            FrontendKit.CLOCK.instant().plusSeconds(60L * minutesAhead));
+            emptied.store.markCompacted(tenant, FrontendKit.id(block));
+            emptied.blocks.update(tenant, List.of(), List.of(), List.of(marked), List.of());
+        }
+        TraceId id = FrontendKit.section(0).traceId(0);
+
+        try (var _ = new LocalWorkers(emptied.queue, TestQueriers.of(emptied.store), 2, 2, 0);
+                JobQueue _ = emptied.queue) {
+            emptied.poll();
+            emptied.poll();
+            assertThat(emptied.trace(id, 0).trace().getResourceSpansCount() > 0).isEqualTo(isRead);
+            emptied.poll();
+            assertThat(emptied.trace(id, 0).trace().getResourceSpansCount()).isZero();
+        }
     }
 
     /** Its successor may have been written without a redacted trace. */

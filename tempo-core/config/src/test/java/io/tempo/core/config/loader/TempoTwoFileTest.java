@@ -107,7 +107,7 @@ final class TempoTwoFileTest {
     void migrationWarnsIfEntriesWouldGetAnotherRetention(String defaults, boolean warns) {
         String limits =
                 "overrides: {per_tenant_override_config: t.yaml, defaults: {compaction:"
-                    + " {block_retention: %s}}}";
+                        + " {block_retention: %s}}}";
 
         List<String> warnings =
                 ConfigMigration.migrate("old", OLD + limits.formatted(defaults)).warnings();

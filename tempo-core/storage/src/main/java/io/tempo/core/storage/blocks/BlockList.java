@@ -1,5 +1,7 @@
 package io.tempo.core.storage.blocks;
 
+import com.google.common.collect.Sets;
+
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 
@@ -22,6 +24,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * What this process knows of the blocks of all tenants: what was polled last, and on top of it what
@@ -65,9 +68,10 @@ public final class BlockList {
      * @param damaged what is wrong with blocks that the last poll had to leave out
      * @param changes of this process since that poll, and for a while before
      */
-    private record State(Snapshot snapshot, List<String> damaged, List<Change> changes) {
+    private record State(
+            Snapshot snapshot, List<String> damaged, List<Change> changes, CompactedPolls compactedFor) {
         static final State NONE =
-                new State(new Snapshot(TenantBlocks.NONE, List.of()), List.of(), List.of());
+                new State(new Snapshot(TenantBlocks.NONE, List.of()), List.of(), List.of(), CompactedPolls.NONE);
 
         TenantBlocks blocks() {
             return snapshot.get();
@@ -75,6 +79,22 @@ public final class BlockList {
 
         boolean hasBlocks() {
             return !blocks().isEmpty() || !damaged.isEmpty();
+        }
+    }
+
+    /** The compacted blocks without a successor in the last poll, the last two, and the last three. */
+    private record CompactedPolls(Set<UUID> one, Set<UUID> two, Set<UUID> three) {
+
+        static final CompactedPolls NONE = new CompactedPolls(Set.of(), Set.of(), Set.of());
+
+        CompactedPolls next(TenantBlocks polled) {
+            Set<UUID> now =
+                    polled.compacted().stream()
+                            .map(block -> block.meta().blockId())
+                            .filter(id -> !polled.isReplaced(id))
+                            .collect(Collectors.toUnmodifiableSet());
+            return new CompactedPolls(
+                    now, Set.copyOf(Sets.intersection(now, one)), Set.copyOf(Sets.intersection(now, two)));
         }
     }
 
@@ -181,7 +201,7 @@ public final class BlockList {
                 whenOutdated.run();
             }
         }
-        return new KnownBlocks(state.blocks(), missing);
+        return new KnownBlocks(state.blocks(), missing, state.compactedFor.three);
     }
 
     /** Says how old the results of polls are from now on. */
@@ -254,7 +274,8 @@ public final class BlockList {
                     List<Change> changes = new ArrayList<>(before.changes);
                     changes.add(change);
                     return new State(
-                            before.snapshot.with(change), before.damaged, List.copyOf(changes));
+                            before.snapshot.with(change), before.damaged, List.copyOf(changes),
+                            before.compactedFor);
                 });
     }
 
@@ -288,7 +309,8 @@ public final class BlockList {
                     }
                     State now =
                             new State(
-                                    new Snapshot(result, since), damaged, List.copyOf(remembered));
+                                    new Snapshot(result, since), damaged, List.copyOf(remembered),
+                                    (state == null ? State.NONE : state).compactedFor.next(result));
                     return now.hasBlocks() || !remembered.isEmpty() ? now : null;
                 });
     }

@@ -1,6 +1,8 @@
 package io.tempo.core.storage.blocks;
 
 import java.util.List;
+import java.util.Set;
+import java.util.UUID;
 
 /**
  * What is known of a tenant's blocks at one moment.
@@ -10,8 +12,15 @@ import java.util.List;
  *     found but could not take in, because their meta is damaged or they are {@linkplain
  *     StrandedBlocks stranded}, spans that are in two blocks, and blocks that may be there
  *     unknown, because the last poll that found out is too long ago
+ * @param longCompacted compacted blocks without a successor that were so two polls ago already.
+ *     Unlike their marks' times, this does not depend on any clock
  */
-public record KnownBlocks(TenantBlocks blocks, List<String> missing) {
+public record KnownBlocks(TenantBlocks blocks, List<String> missing, Set<UUID> longCompacted) {
+
+    /** Blocks that were not polled before. */
+    public KnownBlocks(TenantBlocks blocks, List<String> missing) {
+        this(blocks, missing, Set.of());
+    }
 
     public KnownBlocks {
         missing = List.copyOf(missing);
