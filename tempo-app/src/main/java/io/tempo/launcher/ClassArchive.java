@@ -40,7 +40,8 @@ final class ClassArchive {
             }
             File archive = folder.resolve(Integer.toHexString(jar.hashCode()) + ".jsa").toFile();
             // Others may be allowed to create files in the folder.
-            if (Files.exists(archive.toPath(), LinkOption.NOFOLLOW_LINKS) && !isOwnFile(archive.toPath())) {
+            if (Files.exists(archive.toPath(), LinkOption.NOFOLLOW_LINKS)
+                    && !isOwnFile(archive.toPath())) {
                 Files.delete(archive.toPath());
             }
             if (archive.length() < MIN_BYTES || !hasHeader(archive)) {
@@ -78,7 +79,7 @@ final class ClassArchive {
 
     /** An archive is code, so root must not take one from the user who called sudo. */
     private static boolean isOwn(Path path) throws IOException {
-String owner = Files.getOwner(path).getName();
+        String owner = Files.getOwner(path).getName();
         // Windows puts the domain before the name.
         return owner.substring(owner.indexOf('\\') + 1).equals(System.getProperty("user.name"));
     }

@@ -56,7 +56,8 @@ final class ClassArchiveTest {
     void archiveOfAnotherUserIsNotLoaded() throws IOException {
         Path archive = write("a.jar", 26 << 20);
         try {
-            Files.setOwner(archive, archive.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody"));
+            var users = archive.getFileSystem().getUserPrincipalLookupService();
+            Files.setOwner(archive, users.lookupPrincipalByName("nobody"));
         } catch (IOException e) {
             Assumptions.abort("only root can give a file to another user");
         }

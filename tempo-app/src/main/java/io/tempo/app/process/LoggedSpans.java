@@ -62,23 +62,21 @@ record LoggedSpans(SpanLogSurvey survey, String topic, String blockBuilders, Obj
             for (SpanLogStatus.Partition partition : status.partitions()) {
                 // The last section of an idle partition has only a tick, and is never released.
                 Long end = ends.get(partition.id());
-                if (end != null && built(partition) < end && isStored(partition, end)) {
-                    ends.put(partition.id(), built(partition));
+                if (end != null && committed(partition) < end && isStored(partition, end)) {
+                    ends.put(partition.id(), committed(partition));
                 }
             }
             return reports.holders(status, ends);
         };
     }
 
-    /** Up to where the block-builders are done with a partition. */
-    private long built(SpanLogStatus.Partition partition) throws IOException {
-        long done = known(partition.begin(), partition);
-        for (SpanLogStatus.Progress group : partition.groups()) {
-            if (group.group().equals(blockBuilders)) {
-                done = Math.max(done, group.committed().orElse(0));
-            }
-        }
-        return done;
+    /** The block-builders' offset in a partition; 0 if they have committed none. */
+    private long committed(SpanLogStatus.Partition partition) {
+        return partition.groups().stream()
+                .filter(group -> group.group().equals(blockBuilders))
+                .mapToLong(group -> group.committed().orElse(0))
+                .max()
+                .orElse(0);
     }
 
     private boolean isStored(SpanLogStatus.Partition partition, long end) throws IOException {
@@ -86,7 +84,7 @@ record LoggedSpans(SpanLogSurvey survey, String topic, String blockBuilders, Obj
         if (known(partition.begin(), partition) >= end || known(partition.end(), partition) < end) {
             return true;
         }
-        long done = built(partition);
+        long done = Math.max(known(partition.begin(), partition), committed(partition));
         if (done >= end) {
             return true;
         }

@@ -359,7 +359,8 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         if (inBlocks.isEmpty()) {
             return;
         }
-        Set<Section> old = partition.sections().takeOld(clock.instant(), nanoTime.getAsLong(), inBlocks.getAsLong());
+        Set<Section> old =
+                partition.sections().takeOld(clock.instant(), nanoTime.getAsLong(), inBlocks.getAsLong());
         if (!old.isEmpty()) {
             partition.store().letGo(old::contains);
         }
@@ -367,7 +368,13 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
 
     /** Tells redactions, through the next commit, which spans are gone from memory and disk. */
     private void reportHeld(OwnedPartition partition) {
+        // Before the sections, since a record that is taken in between may begin one.
+        long position = partition.log().progress().position();
         OptionalLong first = partition.sections().firstOffset();
+        OptionalLong inBlocks = watch.inBlocks(partition.log().number());
+        if (first.isEmpty() && inBlocks.isPresent() && position >= inBlocks.getAsLong()) {
+            first = inBlocks; // an idle partition
+        }
         if (first.isPresent() && !stores.hasFilesOfClosedStores()) {
             long offset = Math.min(first.getAsLong(), partition.store().firstOffset());
             partition.log().setMetadata(new HeldOffset(offset, settings.member().instance()).encode());

@@ -5,6 +5,8 @@ import static io.tempo.livestore.kafka.KafkaKit.spans;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.util.concurrent.Futures;
+
 import io.tempo.core.block.DedicatedColumn;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.files.FileTrees;
@@ -29,8 +31,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
-
-import com.google.common.util.concurrent.Futures;
 
 /** Where live-stores begin to read, and what they do where the log is not what it was. */
 class ReplayTest {

@@ -59,7 +59,10 @@ public final class Overrides implements AutoCloseable {
     private volatile Map<TenantId, Limits> overlaid = Map.of();
 
     private Overrides(
-            OverridesConfig config, boolean expandEnvironment, Optional<Duration> compactorRetention, MeterRegistry metrics) {
+            OverridesConfig config,
+            boolean expandEnvironment,
+            Optional<Duration> compactorRetention,
+            MeterRegistry metrics) {
         this.compactorRetention = compactorRetention;
         this.config = config;
         this.expandEnvironment = expandEnvironment;
@@ -88,7 +91,10 @@ public final class Overrides implements AutoCloseable {
     }
 
     private static Overrides start(
-            OverridesConfig config, boolean expandEnvironment, Optional<Duration> compactorRetention, MeterRegistry metrics) {
+            OverridesConfig config,
+            boolean expandEnvironment,
+            Optional<Duration> compactorRetention,
+            MeterRegistry metrics) {
         Overrides overrides = new Overrides(config, expandEnvironment, compactorRetention, metrics);
         if (overrides.hasFile()) {
             overrides.load();
