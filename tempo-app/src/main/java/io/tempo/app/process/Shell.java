@@ -30,6 +30,7 @@ import io.tempo.core.server.Gate;
 import io.tempo.core.server.Readiness;
 import io.tempo.core.server.RequestDurations;
 import io.tempo.core.server.StatusPage;
+import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.querier.ScanScheduler;
@@ -76,6 +77,8 @@ final class Shell implements AutoCloseable {
     private StoredSize storedSize;
     private ScanScheduler scans;
 
+    private LocalObjectStore.Guard storeGuard;
+
     /**
      * A shell without parts.
      *
@@ -94,7 +97,7 @@ final class Shell implements AutoCloseable {
         gate = security.gate();
         try {
             listeners = new Listeners(config.server(), config.internalServer(), gate, requests);
-            overrides = Overrides.start(config.overrides(), loaded.expandEnvironment(), metrics);
+            overrides = Overrides.start(loaded, metrics);
         } catch (IOException | RuntimeException e) {
             security.close();
             throw e;
@@ -162,6 +165,14 @@ final class Shell implements AutoCloseable {
             indexes.bindMetrics(metrics);
         }
         return indexes;
+    }
+
+    /** The guard for all that use the folder of the blocks; call it before {@link #listen}. */
+    LocalObjectStore.Guard storeGuard() {
+        if (storeGuard == null) {
+            storeGuard = StoreFolder.watch(this);
+        }
+        return storeGuard;
     }
 
     /** The size of the blocks in the process's list. */
@@ -289,6 +300,11 @@ final class Shell implements AutoCloseable {
     void onStart(String activity, Startup.Step step) {
         requireNotListening();
         startup.add(activity, step);
+    }
+
+    /** Replaces the activity that {@code /ready} names for the current step of the start. */
+    void startingWith(String activity) {
+        readiness.startingWith(activity);
     }
 
     private void requireNotListening() {

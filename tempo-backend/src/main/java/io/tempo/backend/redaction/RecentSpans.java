@@ -3,7 +3,7 @@ package io.tempo.backend.redaction;
 import io.tempo.core.model.TenantId;
 
 import java.io.IOException;
-import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /** Spans that were received recently and exist outside the stored blocks. Thread-safe. */
@@ -38,16 +38,49 @@ public interface RecentSpans {
      */
     boolean areStored(TenantId tenant, String mark) throws IOException;
 
+    /** This process's own copies of some spans that are in stored blocks. For one thread. */
+    interface Copies {
+        /**
+         * Deletes them. It is called once all processes know these blocks, and again until nothing
+         * is left.
+         *
+         * @return a description of the files that are left; empty if there are none
+         * @throws IOException if a file cannot be deleted
+         */
+        Optional<String> purge() throws IOException;
+    }
+
     /**
-     * Deletes this process's own copies of a tenant's spans that are in stored blocks. It is called
-     * once all processes know these blocks, and again until nothing is left.
+     * The copies that this process has of a tenant's spans now, when {@link #areStored} has just
+     * become true. Later spans may stay.
      *
-     * @param storedAt when {@link #areStored} was first true; later spans may stay
-     * @return a description of the files that are left; empty if there are none
-     * @throws IOException if a file cannot be deleted
+     * @throws IOException if they cannot be determined now
      */
-    default Optional<String> purge(TenantId tenant, Instant storedAt) throws IOException {
-        return Optional.empty();
+    default Copies copies(TenantId tenant) throws IOException {
+        return Optional::empty;
+    }
+
+    /**
+     * A live-store in another process that has not confirmed the deletion of its copies.
+     *
+     * @param isRunning false if it is stopped, paused or cut off
+     */
+    record Holder(String name, boolean isRunning) {}
+
+    /** Watches the live-stores in other processes for one redaction. For one thread. */
+    interface Holders {
+        /**
+         * Those that may still have spans before the mark, also if they were only seen in an
+         * earlier call. Live-stores of version 0.10 report nothing, and are left out.
+         *
+         * @throws IOException if that cannot be determined now
+         */
+        List<Holder> find() throws IOException;
+    }
+
+    /** Begins to watch who has copies of the spans before a {@link #mark}. */
+    default Holders holders(String mark) {
+        return List::of;
     }
 
     /** The instances that each have recent spans; empty without {@code peers.enabled}. */

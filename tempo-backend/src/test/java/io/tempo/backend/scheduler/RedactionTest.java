@@ -34,6 +34,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -238,6 +239,75 @@ class RedactionTest {
 
         assertThat(now(second, redaction).state()).isEqualTo(State.DONE);
         assertThat(simulation.spans()).isEqualTo(keep ? List.of(1L, 12L) : List.of(1L));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRestoredBlockIsNotTakenForALaterOne(boolean isPutBackAsLive) throws IOException {
+        UUID old = simulation.block(1, 11).blockId();
+        Map<String, byte[]> backup = simulation.takeAway(old);
+        simulation.putBack(backup);
+        Simulation.Server first = ready();
+        Redaction redaction =
+                submit(first, new TraceSelector(ids(2).traceIds(), null, null, null, true), false);
+        run(first);
+        run(first);
+        assertThat(now(first, redaction).state()).isEqualTo(State.DELETING);
+        first.scheduler.close();
+
+        simulation.takeAway(simulation.live().getFirst().blockId());
+        if (isPutBackAsLive) {
+            simulation.takeAway(old);
+            simulation.putBack(backup);
+        }
+        simulation.block(12);
+        simulation.pass(Duration.ofMinutes(2));
+        Simulation.Server second = simulation.new Server("second");
+        runForHours(second);
+        runForHours(second);
+
+        assertThat(now(second, redaction).state()).isEqualTo(State.DONE);
+        assertThat(simulation.spans()).containsExactly(1L, 12L);
+        assertThat(simulation.objects.list("tenant/" + redaction.id() + "/")).isEmpty();
+    }
+
+    @Test
+    void copiesOfBlocksThatArriveBeforeTheRewriteEndsArePurgedToo() throws IOException {
+        List<UUID> local = new ArrayList<>();
+        simulation.recent =
+                new RecentSpans() {
+                    @Override
+                    public String mark(TenantId tenant) {
+                        return "";
+                    }
+
+                    @Override
+                    public boolean areStored(TenantId tenant, String mark) {
+                        return true;
+                    }
+
+                    @Override
+                    public Copies copies(TenantId tenant) {
+                        List<UUID> taken = List.copyOf(local);
+                        return () -> {
+                            local.removeAll(taken);
+                            return Optional.empty();
+                        };
+                    }
+                };
+        local.add(simulation.block(11).blockId());
+        Simulation.Server server = ready();
+        submit(server, query("{ }"), false);
+        for (int step = 0; step < 3; step++) {
+            server.turn();
+        }
+
+        local.add(simulation.block(21).blockId());
+        run(server);
+        run(server);
+
+        assertThat(simulation.spans()).isEmpty();
+        assertThat(local).isEmpty();
     }
 
     @Test
@@ -472,8 +542,8 @@ class RedactionTest {
         }
 
         @Override
-        public Optional<String> purge(TenantId tenant, Instant storedAt) {
-            return files;
+        public Copies copies(TenantId tenant) {
+            return () -> files;
         }
     }
 
@@ -651,6 +721,94 @@ class RedactionTest {
 
         runForHours(server);
         assertThat(now(server, redaction).state()).isEqualTo(State.DONE);
+    }
+
+    /** Starts a cluster whose fixed wait is 42 minutes, and hides a trace. */
+    private Redaction hiddenInCluster(Simulation.Server server) throws IOException {
+        simulation.block(11);
+        Redaction redaction = submit(server, ids(2), false);
+        run(server);
+        simulation.pass(Duration.ofMinutes(21));
+        run(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.DELETING);
+        return redaction;
+    }
+
+    private Simulation.Server clusterWith(List<RecentSpans.Holder> holders) {
+        simulation =
+                new Simulation(
+                        "{target: backend-scheduler, backend_worker: {compaction:"
+                                + " {compacted_block_retention: 1m}}}");
+        simulation.recent =
+                new RecentSpans() {
+                    @Override
+                    public String mark(TenantId tenant) {
+                        return "";
+                    }
+
+                    @Override
+                    public boolean areStored(TenantId tenant, String mark) {
+                        return true;
+                    }
+
+                    @Override
+                    public Holders holders(String mark) {
+                        return () -> List.copyOf(holders);
+                    }
+                };
+        return ready();
+    }
+
+    @Test
+    void aRunningLiveStoreIsAwaitedUntilItConfirms() throws IOException {
+        List<RecentSpans.Holder> holders = new ArrayList<>();
+        holders.add(new RecentSpans.Holder("live-store-3", true));
+        Simulation.Server server = clusterWith(holders);
+        Redaction redaction = hiddenInCluster(server);
+
+        runForHours(server);
+        assertThat(now(server, redaction).waitingFor()).contains("live-store-3");
+
+        holders.clear();
+        run(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.DONE);
+        assertThat(now(server, redaction).warning()).isNull();
+    }
+
+    @Test
+    void aSilentLiveStoreIsGivenUpAfterFiveMinutesWithAWarning() throws IOException {
+        List<RecentSpans.Holder> holders = new ArrayList<>();
+        holders.add(new RecentSpans.Holder("live-store-3", true));
+        Simulation.Server server = clusterWith(holders);
+        Redaction redaction = hiddenInCluster(server);
+        runForHours(server);
+
+        holders.set(0, new RecentSpans.Holder("live-store-3", false));
+        run(server);
+        simulation.pass(Duration.ofMinutes(4));
+        run(server);
+        assertThat(now(server, redaction).waitingFor()).contains("live-store-3");
+
+        run(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.DONE);
+        assertThat(now(server, redaction).warning()).containsOnlyOnce("live-store-3");
+    }
+
+    @Test
+    void aSilentLiveStoreIsNotGivenUpBeforeTheFixedWait() throws IOException {
+        Simulation.Server server = clusterWith(List.of(new RecentSpans.Holder("paused", false)));
+        Redaction redaction = hiddenInCluster(server);
+
+        simulation.pass(Duration.ofMinutes(18));
+        run(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.DELETING);
+        assertThat(now(server, redaction).waitingFor()).contains("paused");
+        assertThat(now(server, redaction).warning()).isNull();
+
+        simulation.pass(Duration.ofMinutes(3));
+        run(server);
+        assertThat(now(server, redaction).state()).isEqualTo(State.DONE);
+        assertThat(now(server, redaction).warning()).contains("paused");
     }
 
     @Test
