@@ -99,8 +99,8 @@ public final class BlockList {
     }
 
     /**
-     * Blocks with changes that are applied when the blocks are next read. Applying visits all
-     * blocks, and retention can expire or restore thousands of them one by one.
+     * Blocks with changes that are applied when the blocks are next read. Applying visits all blocks,
+     * and retention can expire or restore thousands of them one by one.
      */
     private static final class Snapshot {
         private TenantBlocks blocks;
@@ -191,8 +191,7 @@ public final class BlockList {
         for (TenantBlocks.Overlap both : state.blocks().overlaps()) {
             missing.add(
                     "the spans of block %s count twice until blocks %s and %s are compacted"
-                            .formatted(
-                                    both.input(), both.first().blockId(), both.second().blockId()));
+                            .formatted(both.input(), both.first().blockId(), both.second().blockId()));
         }
         if (current != null) {
             Optional<String> outdated = current.missing(tenant, clock.instant());

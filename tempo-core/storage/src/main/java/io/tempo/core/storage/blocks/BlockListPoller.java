@@ -145,9 +145,7 @@ public final class BlockListPoller implements AutoCloseable {
 
     /** Why the last periodic poll failed; empty if it did not. */
     public Optional<String> problem() {
-        return task.problem()
-                .or(() -> denied.values().stream().findAny())
-                .map(reason -> "the blocks cannot be listed: " + reason);
+        return task.problem().or(() -> denied.values().stream().findAny()).map(reason -> "the blocks cannot be listed: " + reason);
     }
 
     /**
@@ -307,10 +305,7 @@ public final class BlockListPoller implements AutoCloseable {
                             e);
                     return null;
                 }
-                LOG.warn(
-                        "polling tenant {} failed, trying again: {}",
-                        tenant,
-                        FileFailure.describe(e));
+                LOG.warn("polling tenant {} failed, trying again: {}", tenant, FileFailure.describe(e));
             }
         }
     }

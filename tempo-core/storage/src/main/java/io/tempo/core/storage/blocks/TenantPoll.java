@@ -300,10 +300,7 @@ final class TenantPoll {
             remember(tenant, found, changeCount);
         } catch (IOException e) {
             metrics.indexError(tenant);
-            LOG.warn(
-                    "the index of tenant {} could not be written: {}",
-                    tenant,
-                    FileFailure.describe(e));
+            LOG.warn("the index of tenant {} could not be written: {}", tenant, FileFailure.describe(e));
         }
         if (found.blocks().isEmpty() && settings.deleteEmptyTenants()) {
             try {
@@ -317,19 +314,13 @@ final class TenantPoll {
         }
     }
 
-    private Found metas(
-            TenantId tenant,
-            BlockStore.BlockIds ids,
-            TenantBlocks known,
-            Map<UUID, BlockMeta> indexed)
+    private Found metas(TenantId tenant, BlockStore.BlockIds ids, TenantBlocks known, Map<UUID, BlockMeta> indexed)
             throws IOException {
         Map<UUID, BlockMeta> knownLive = new HashMap<>(indexed);
         known.live().forEach(meta -> knownLive.put(meta.blockId(), meta));
         known.unmarked().forEach(meta -> knownLive.put(meta.blockId(), meta));
         if (takenFromIndex.contains(tenant) || !indexed.isEmpty()) {
-            knownLive
-                    .values()
-                    .removeIf(meta -> ids.live().contains(meta.blockId()) && mayLackRange(meta));
+            knownLive.values().removeIf(meta -> ids.live().contains(meta.blockId()) && mayLackRange(meta));
         }
         Map<UUID, CompactedBlock> knownCompacted = new HashMap<>();
         for (CompactedBlock block : known.compacted()) {
@@ -377,8 +368,8 @@ final class TenantPoll {
 
     /**
      * An old block that turns up may be a deleted input that was put back from a backup. The known
-     * meta of its successor has {@linkplain #forgetDeleted forgotten} it, so the metas of all
-     * blocks that could be that successor are read again.
+     * meta of its successor has {@linkplain #forgetDeleted forgotten} it, so the metas of all blocks
+     * that could be that successor are read again.
      */
     private void rereadSuccessors(TenantId tenant, Set<UUID> justRead, Found found)
             throws IOException {
@@ -393,18 +384,13 @@ final class TenantPoll {
         }
         NavigableMap<Instant, List<BlockMeta>> byStart =
                 old.stream()
-                        .collect(
-                                Collectors.groupingBy(
-                                        BlockMeta::startTime, TreeMap::new, Collectors.toList()));
+                        .collect(Collectors.groupingBy(BlockMeta::startTime, TreeMap::new, Collectors.toList()));
         List<Integer> positions = new ArrayList<>();
         for (int i = 0; i < found.live.size(); i++) {
             BlockMeta meta = found.live.get(i);
             if (!justRead.contains(meta.blockId())
                     && !meta.startTime().isAfter(meta.endTime())
-                    && byStart
-                            .subMap(meta.startTime(), true, meta.endTime(), true)
-                            .values()
-                            .stream()
+                    && byStart.subMap(meta.startTime(), true, meta.endTime(), true).values().stream()
                             .flatMap(List::stream)
                             .anyMatch(input -> mayReplace(meta, input))) {
                 positions.add(i);
@@ -417,10 +403,7 @@ final class TenantPoll {
                     try {
                         found.live.set(i, store.meta(tenant, found.live.get(i).blockId()));
                     } catch (NoSuchObjectException | DamagedBlockException e) {
-                        LOG.debug(
-                                "keeping a known meta of tenant {}: {}",
-                                tenant,
-                                FileFailure.describe(e));
+                        LOG.debug("keeping a known meta of tenant {}: {}", tenant, FileFailure.describe(e));
                     }
                 });
     }

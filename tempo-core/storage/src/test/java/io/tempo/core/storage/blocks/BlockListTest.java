@@ -48,12 +48,7 @@ class BlockListTest {
         list.polled(TENANT, live(a, b), List.of(), list.changeCount());
         TenantBlocks before = list.blocks(TENANT);
         CompactedBlock expired = new CompactedBlock(b, clock.instant());
-        list.update(
-                TENANT,
-                List.of(),
-                Set.of(),
-                List.of(new CompactedBlock(a, clock.instant())),
-                Set.of());
+        list.update(TENANT, List.of(), Set.of(), List.of(new CompactedBlock(a, clock.instant())), Set.of());
         list.update(TENANT, List.of(), Set.of(), List.of(expired), Set.of());
         list.update(TENANT, List.of(), Set.of(), List.of(), Set.of(a.blockId()));
         list.add(TENANT, a);
