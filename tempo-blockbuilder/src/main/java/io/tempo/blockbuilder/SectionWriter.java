@@ -72,7 +72,7 @@ final class SectionWriter {
      * Writes the blocks that are not there yet.
      *
      * @param end offset of the first record after the section
-     * @return those that were written now
+     * @return those whose files were written now, even if they were not published
      */
     Set<TenantId> write(Section section, long end, List<TenantSpans> tenants, CommitWatch overtaken)
             throws IOException {
@@ -117,7 +117,8 @@ final class SectionWriter {
             new IndexStore(store, 0).indexNewBlock(meta, INDEX_BYTES);
             // Whoever was slow may find that others were here, and that even compaction was.
             if (store.has(tenant, id, BlockStore.COMPACTED_META) || overtaken.hasFired()) {
-                return false;
+                // The files must be taken back if the block was deleted, as by a redaction.
+                return true;
             }
             block.publish();
         }
