@@ -11,6 +11,7 @@ import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toCollection;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -18,6 +19,8 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import org.junit.jupiter.api.Test;
 
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -30,6 +33,12 @@ class ArchitectureTest {
     private static final String BLOCK_BUILDER = "io.tempo.blockbuilder..";
     private static final String METRICS_GENERATOR = "io.tempo.metricsgen..";
     private static final String BACKEND = "io.tempo.backend..";
+
+    private static final Pattern STARTS_THREAD =
+            Pattern.compile(
+                    "java\\.lang\\.Thread\\.(<init>|of(Platform|Virtual)|startVirtualThread)|java\\.util\\.Timer\\.<init>"
+                            + "|java\\.util\\.concurrent\\.(Executors\\.new|\\w*ThreadPoolExecutor\\.<init>|ForkJoinPool\\."
+                            + "|CompletableFuture\\.((run|supply)Async|delayedExecutor))");
 
     /** Components know core and themselves, core knows none of them, only the app knows all. */
     @Test
@@ -268,6 +277,35 @@ class ArchitectureTest {
                 .should()
                 .callMethodWhere(target(nameMatching("schedule(WithFixedDelay|AtFixedRate)")))
                 .check(MainClasses.ALL);
+    }
+
+    /**
+     * The model test replaces the threads that store, move or delete spans. Before you add a class
+     * here, use a PeriodicTask if you can. If its thread does such work on its own, rather than for
+     * a request that waits for it, redirect it in {@code ThreadInterceptors}.
+     */
+    @Test
+    void onlyKnownClassesStartThreads() {
+        Set<String> starters =
+                MainClasses.ALL.stream()
+                        .flatMap(type -> type.getCodeUnitAccessesFromSelf().stream())
+                        .filter(call -> STARTS_THREAD.matcher(call.getTarget().getFullName()).lookingAt())
+                        .map(call -> call.getOriginOwner().getName().replaceAll(".*\\.|\\$.*", ""))
+                        .collect(toCollection(TreeSet::new));
+
+        String known =
+                """
+                AzureConnection BackendWorker BucketOutput Concurrently ConfigurationCheck
+                CredentialSource DemoTraffic DistributorGroup Fetcher FileConversion Forwarder
+                Forwarders FrontendPullers GrpcReceiver HedgedReads IncidentAlerts IndexReads
+                IngestThreads JobPuller JwtVerifier KafkaBacklog KafkaConnection KafkaLiveStore
+                KafkaReceiver Launcher LiveStoreServer LoadGenerator LocalWorkers LogPacing
+                MetricsGenerator OtlpExporter PartitionOwners PeerLink PeerParts PeerServer
+                PeriodicTask PieceWriter PushBatches QueryApi QueueSender RedactionApi ScrapePage
+                Server ServerTraces SpanLogThread SpanTap TaskQueue TemporaryFolder TraceRouter
+                UdpReceiver
+                """;
+        assertThat(starters).containsExactlyInAnyOrder(known.strip().split("\\s+"));
     }
 
     /**

@@ -15,6 +15,7 @@ import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.copies.TraceCopiesPart;
 import io.tempo.core.jobs.RecentJob;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.cost.Cost.Count;
 import io.tempo.querier.frontend.queue.JobQueue;
@@ -42,8 +43,9 @@ public final class CostInterceptors {
     // ---- the bucket, jobs and their messages ----
 
     @Intercepts("io.tempo.app.process.ObjectStores")
-    public static ObjectStore open(StoreConfig config, MeterRegistry metrics) {
-        return CountingBucket.of(IoInterceptors.open(config, metrics));
+    public static ObjectStore open(
+            StoreConfig config, LocalObjectStore.Guard guard, MeterRegistry metrics) {
+        return CountingBucket.of(IoInterceptors.open(config, guard, metrics));
     }
 
     @Intercepts("io.tempo.querier.frontend.queue.JobQueue$Worker")

@@ -7,32 +7,54 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.stream.Stream;
 
-/** Records which mechanisms the scenarios have reached, so that none drops out unnoticed. */
+/** Records the events and mechanisms of scenarios, so that none drops out unnoticed. */
 final class Coverage {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private final Set<String> reached = new TreeSet<>();
+    private final Set<Mechanism> reached = EnumSet.noneOf(Mechanism.class);
+    private final Set<Event> happened = EnumSet.noneOf(Event.class);
 
-    void add(String mechanism) {
+    void add(Event event) {
+        happened.add(event);
+    }
+
+    /** The events that have had an effect, unlike a retry without a request to repeat. */
+    Set<Event> happened() {
+        return happened;
+    }
+
+    void addIf(boolean isReached, Mechanism mechanism) {
+        if (isReached) {
+            add(mechanism);
+        }
+    }
+
+    void add(Mechanism mechanism) {
         reached.add(mechanism);
     }
 
-    Set<String> reached() {
+    Set<Mechanism> reached() {
         return reached;
+    }
+
+    void lookAtLog(List<String> log) {
+        Stream.of(Mechanism.values()).filter(mechanism -> mechanism.isIn(log)).forEach(this::add);
     }
 
     /** Notes what the bucket has now. */
     void look(Model model) {
         for (String key : model.keys("")) {
             if (key.endsWith("/expired.json")) {
-                add("expired blocks");
+                add(Mechanism.EXPIRED_BLOCKS);
             } else if (key.startsWith("@index/") && key.endsWith(".idx")) {
                 if (new String(model.read(key), ISO_8859_1).contains("rollup.sums")) {
-                    add("groups with sums");
+                    add(Mechanism.GROUPS_WITH_SUMS);
                 }
             } else if (key.endsWith("/meta.json")) {
                 lookAtBlock(model.read(key));
@@ -51,14 +73,15 @@ final class Coverage {
         try {
             JsonNode meta = JSON.readTree(content);
             if (meta.has("replaces")) {
-                add("merged blocks");
+                add(Mechanism.MERGED_BLOCKS);
                 if (meta.path("totalObjects").asInt() >= 12 && isNarrow(meta.path("hashRange"))) {
-                    add("merges within hash ranges");
+                    add(Mechanism.MERGES_WITHIN_HASH_RANGES);
                 }
             }
             if (meta.path("origin").asText().equals("deduplicated")) {
-                add("removed duplicates");
+                add(Mechanism.REMOVED_DUPLICATES);
             }
+            addIf(meta.has("retentionApplied"), Mechanism.DROPPED_TRACES);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -1,5 +1,11 @@
 package io.tempo.lifecycle;
 
+import static io.tempo.simulation.Deployment.Mode.BUCKET_LOG;
+import static io.tempo.simulation.Deployment.Mode.FOLDER;
+import static io.tempo.simulation.Deployment.Mode.MICROSERVICES;
+import static io.tempo.simulation.Deployment.Mode.MONOLITHIC;
+import static io.tempo.simulation.Deployment.Mode.REPLICAS;
+
 import io.tempo.simulation.Deployment.Mode;
 
 import java.util.Set;
@@ -24,33 +30,48 @@ enum Event {
     RUN_MINUTES(8, model -> model.run(model.random.nextInt(1, 16))),
     PASS_HOURS(5, model -> model.retention.passHours()),
     PASS_DAYS(2, model -> model.retention.passDays()),
+    PASS_NEXT_EXPIRY(2, model -> model.retention.passNextExpiry()),
     PASS_SIX_WEEKS(0, model -> model.retention.passSixWeeks()),
     PASS_UNTIL_ALL_HAS_EXPIRED(0, model -> model.retention.passUntilAllHasExpired()),
 
     CHANGE_POLICY(4, model -> model.retention.changePolicy()),
+    CHANGE_QUERY_OF_RULE(2, model -> model.retention.changeQueryOfRule()),
     MISTYPE_POLICY(1, model -> model.retention.mistypePolicy()),
-    SET_CLOCK_AHEAD(1, model -> model.retention.setClockAhead()),
-    REDACT_BY_ID(3, model -> model.redactions.redactById()),
+
+    REDACT_BY_ID(3, model -> model.hasEffect = model.redactions.redactById()),
     REDACT_USER(2, model -> model.redactions.redactUser()),
     REDACT_LOGGING_SERVICE(2, model -> model.redactions.redactLoggingService()),
     CLEAR(1, model -> model.redactions.clear()),
     AWAIT_REDACTIONS(3, model -> model.redactions.awaitAll()),
 
+    SET_CLOCK_AHEAD(2, model -> model.clocks.setAhead()),
+    SET_CLOCK_BACK(2, model -> model.clocks.setBack()),
+    CORRECT_CLOCKS(2, model -> model.clocks.correctNow()),
+
     RESTART(4, model -> model.faults.restart()),
     KILL(4, model -> model.faults.kill()),
     CRASH_DURING_WRITES(3, model -> model.faults.crashDuringWrites()),
-    FAIL_REQUESTS(3, model -> model.faults.failRequests()),
-    FAIL_TO_DELETE_ONE_BLOCK(1, model -> model.faults.failToDeleteOneBlock()),
-    LOSE_A_META(1, model -> model.faults.loseAMeta()),
-    LOSE_A_MERGED_BLOCK(1, model -> model.faults.loseAMergedBlock()),
-    TAKE_SNAPSHOT_OF_DISK(2, Mode.MONOLITHIC, model -> model.faults.takeSnapshotOfDisk()),
-    RESTORE_SNAPSHOT_OF_DISK(2, Mode.MONOLITHIC, model -> model.faults.restoreSnapshotOfDisk()),
-    DELETE_FOLDER_OF_LOG(0, Mode.MONOLITHIC, model -> model.faults.deleteFolderOfLog()),
-    REBALANCE(3, Mode.MICROSERVICES, model -> model.faults.rebalance()),
-    PAUSE_BLOCK_BUILDER(1, Mode.MICROSERVICES, model -> model.faults.pauseBlockBuilderInABlock()),
-    PAUSE_SCHEDULER(1, Mode.MICROSERVICES, model -> model.faults.pauseScheduler()),
-    CHANGE_PARTITIONS(2, Mode.MICROSERVICES, model -> model.faults.changePartitions()),
-    CHANGE_BROKER_VERSION(1, Mode.MICROSERVICES, model -> model.faults.upgradeOrDowngradeBroker()),
+    FAIL_REQUESTS(3, model -> model.store.failRequests()),
+    FAIL_TO_DELETE_ONE_BLOCK(1, model -> model.store.failToDeleteOneBlock()),
+    LOSE_A_META(1, model -> model.store.loseAMeta()),
+    LOSE_A_MERGED_BLOCK(1, model -> model.store.loseAMergedBlock()),
+    UNMOUNT_STORE(4, model -> model.store.unmount(), FOLDER),
+    TAKE_SNAPSHOT_OF_DISK(2, model -> model.faults.takeSnapshotOfDisk(), MONOLITHIC, FOLDER),
+    RESTORE_SNAPSHOT_OF_DISK(2, model -> model.faults.restoreSnapshotOfDisk(), MONOLITHIC, FOLDER),
+    DELETE_FOLDER_OF_LOG(1, model -> model.faults.deleteFolderOfLog(), MONOLITHIC, FOLDER),
+
+    ADD_OR_REMOVE_REPLICA(3, model -> model.replicas.addOrRemove(), REPLICAS, BUCKET_LOG),
+    FAIL_REPLICA(3, model -> model.replicas.fail(), REPLICAS, BUCKET_LOG),
+    PAUSE_REPLICA(2, model -> model.replicas.pause(), REPLICAS, BUCKET_LOG),
+    CUT_OFF_REPLICA(2, model -> model.replicas.cutOff(), REPLICAS, BUCKET_LOG),
+    STALL_BUCKET(4, model -> model.replicas.stallBucket(), BUCKET_LOG),
+
+    REBALANCE(3, model -> model.faults.rebalance(), MICROSERVICES),
+    PAUSE_BLOCK_BUILDER(1, model -> model.faults.pauseBlockBuilderInABlock(), MICROSERVICES),
+    PAUSE_SCHEDULER(1, model -> model.faults.pauseScheduler(), MICROSERVICES),
+    PAUSE_LIVE_STORE(2, model -> model.faults.pauseLiveStore(), MICROSERVICES),
+    CHANGE_PARTITIONS(2, model -> model.faults.changePartitions(), MICROSERVICES),
+    CHANGE_BROKER_VERSION(1, model -> model.faults.upgradeOrDowngradeBroker(), MICROSERVICES),
 
     QUERY(12, model -> model.query(model.someTenant(), false).checkSome(3)),
     CHECK_AT_REST(2, Model::checkAtRest);
@@ -63,15 +84,10 @@ enum Event {
     @SuppressWarnings("ImmutableEnumChecker") // the lambdas have no state
     private final Consumer<Model> action;
 
-    Event(int weight, Consumer<Model> action) {
+    /** An event of the given modes, or of all if none is given. */
+    Event(int weight, Consumer<Model> action, Mode... only) {
         this.weight = weight;
-        this.modes = Set.of(Mode.values());
-        this.action = action;
-    }
-
-    Event(int weight, Mode only, Consumer<Model> action) {
-        this.weight = weight;
-        this.modes = Set.of(only);
+        this.modes = Set.of(only.length == 0 ? Mode.values() : only);
         this.action = action;
     }
 

@@ -1,11 +1,9 @@
 package io.tempo.lifecycle;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.common.util.concurrent.Futures;
 
-import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.simulation.Deployment;
+import io.tempo.simulation.Disk;
 import io.tempo.simulation.Machine;
 import io.tempo.simulation.SimulatedProcess;
 
@@ -13,27 +11,20 @@ import org.apache.kafka.clients.admin.MemberToRemove;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 
-import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Random;
 import java.util.Set;
-import java.util.SortedSet;
-import java.util.function.BiPredicate;
-import java.util.function.Predicate;
 
-/** Kills, pauses, rebalances, old disks, and a bucket that fails or loses objects. */
+/** Kills, pauses, rebalances and old disks. */
 final class FaultEvents {
 
     private static final String TENANT = Model.TENANTS.getFirst();
 
     private final Model model;
-    private Optional<Machine.Snapshot> snapshot = Optional.empty();
+    private Optional<Disk.Snapshot> snapshot = Optional.empty();
     private int partitions = 4;
 
     FaultEvents(Model model) {
@@ -44,6 +35,16 @@ final class FaultEvents {
 
     void restart(String name) {
         model.deployment.stop(name);
+        startAgain(name);
+    }
+
+    void kill(String name) {
+        model.deployment.kill(name);
+        startAgain(name);
+    }
+
+    private void startAgain(String name) {
+        model.coverage.addIf(model.topic.hasBacklog(), Mechanism.RESTART_WITH_BACKLOG);
         model.deployment.start(name);
     }
 
@@ -56,9 +57,7 @@ final class FaultEvents {
     }
 
     void kill() {
-        String name = someProcess();
-        model.deployment.kill(name);
-        model.deployment.start(name);
+        kill(someProcess());
     }
 
     /** A process dies between two writes to the bucket, during this event or a later one. */
@@ -76,9 +75,11 @@ final class FaultEvents {
                                         && key.startsWith(TENANT + "/")
                                         && !key.startsWith(TENANT + "/index.")
                                         && writesLeft[0]-- == 0;
-                        if (crashes) {
-                            // That can be hours later, and the outage can begin a deletion delay.
-                            model.oracle.disturb();
+                        if (crashes && model.isInLongTick()) {
+                            model.coverage.add(Mechanism.CRASH_IN_LONG_TICK);
+                            model.oracle.delayDeletionFrom(model.now());
+                        } else if (crashes) {
+                            model.oracle.hinderUntil(model.now());
                         }
                         return crashes;
                     });
@@ -109,12 +110,13 @@ final class FaultEvents {
         model.run(8);
         if (builder.isPaused()) {
             endMembership(builder.name());
+            model.coverage.add(Mechanism.BLOCK_BUILDER_OVERTAKEN);
         }
         model.runFor(Duration.ofMinutes(6));
         model.redactions.redactById();
         model.pass(Duration.ofHours(model.pick(List.of(4, 28))));
         builder.resume();
-        model.oracle.disturb();
+        model.oracle.hinderUntil(model.now());
     }
 
     /** As when its session times out. Block-builders with fixed partitions are no members. */
@@ -139,24 +141,42 @@ final class FaultEvents {
         paused.forEach(SimulatedProcess::resume);
         model.run(model.random.nextInt(1, 5));
         model.deployment.stop("backend-scheduler-1");
-        model.oracle.disturb();
+        model.oracle.delayDeletionFrom(model.now());
+    }
+
+    /** A redaction must wait for its copies, or name it in a warning. */
+    void pauseLiveStore() {
+        model.senders.send(model.senders.newRequests(TENANT, 12));
+        model.flush();
+        SimulatedProcess store = model.pick(model.deployment.processes("live-store"));
+        store.pause();
+        model.redactions.redactRecent(TENANT);
+        for (int ticks = model.random.nextInt(10, 50); ticks > 0; ticks--) {
+            model.run(1);
+            model.redactions.follow();
+        }
+        store.resume();
+        model.run(3);
+        model.redactions.expectAllReached();
+        model.query(TENANT, false).checkSome(2);
     }
 
     void takeSnapshotOfDisk() {
         model.senders.push();
         model.runSomeSteps();
-        snapshot = Optional.of(model.deployment.processes().getFirst().machine().snapshot());
+        snapshot = Optional.of(model.deployment.processes().getFirst().machine().disk().snapshot());
     }
 
     /** The process stops in order, so no span is only on the disk that is replaced. */
     void restoreSnapshotOfDisk() {
+        model.hasEffect = snapshot.isPresent();
         if (snapshot.isPresent()) {
             Machine machine = model.deployment.processes().getFirst().machine();
             model.deployment.stop(machine.name());
-            machine.restore(snapshot.get());
+            machine.disk().restore(snapshot.get());
             model.deployment.start(machine.name());
             model.senders.retryNoEarlierRequest();
-            model.oracle.disturb();
+            model.oracle.hinderUntil(model.now());
             // A redaction does not reach a snapshot, whose copies go when the process has seen
             // them.
             model.runFor(Duration.ofMinutes(30));
@@ -167,11 +187,7 @@ final class FaultEvents {
     void deleteFolderOfLog() {
         model.runFor(Duration.ofMinutes(10));
         model.senders.push();
-        model.deployment
-                .processes()
-                .getFirst()
-                .machine()
-                .restore(new Machine.Snapshot(Map.of(), Map.of()));
+        model.deployment.processes().getFirst().machine().disk().restore(Disk.Snapshot.EMPTY);
         model.senders.retryNoEarlierRequest();
         model.runFor(Duration.ofMinutes(2));
     }
@@ -195,167 +211,5 @@ final class FaultEvents {
 
     void upgradeOrDowngradeBroker() {
         model.simulation.kafka().reportTopicIds(model.random.nextBoolean());
-    }
-
-    // ---- the bucket ----
-
-    /** Some requests fail, and the responses of others are lost. */
-    void failRequests() {
-        model.senders.push();
-        model.simulation.bucket().failWhen(failure(someRequests()));
-        model.simulation.bucket().loseAnswerWhen(failure(someRequests()));
-        model.run(model.random.nextInt(3, 12));
-        if (model.random.nextBoolean()) {
-            // Windows close, and blocks expire and are deleted.
-            model.tick(Model.LONG_TICK);
-            model.tick(Model.LONG_TICK);
-        }
-        model.simulation.bucket().heal();
-        model.oracle.disturb();
-        model.run(3);
-    }
-
-    /** Chosen by operation and file name, so that the order of requests does not matter. */
-    private BiPredicate<String, String> someRequests() {
-        long salt = model.random.nextLong();
-        return (operation, key) -> {
-            String kind = operation + key.substring(key.lastIndexOf('/') + 1);
-            return new Random(salt * 31 + kind.hashCode() * 0x9e3779b9L).nextInt(12) == 0;
-        };
-    }
-
-    private static FaultyObjectStore.Fault failure(BiPredicate<String, String> requests) {
-        return (operation, key) -> {
-            if (requests.test(operation, key)) {
-                throw new IOException("the simulated bucket fails to " + operation + " " + key);
-            }
-        };
-    }
-
-    /** For days, one replaced block cannot be deleted. Blocks of other hours must still go. */
-    void failToDeleteOneBlock() {
-        model.redactions.awaitAll();
-        model.senders.pushBurst();
-        model.pass(Duration.ofHours(4));
-        String[] stuck = {""};
-        BiPredicate<String, String> isStuck =
-                (operation, key) -> {
-                    if (operation.equals("delete") && stuck[0].isEmpty() && isReplacedBlock(key)) {
-                        stuck[0] = Model.folder(key);
-                        model.oracle.undeletable = spansNear(stuck[0]);
-                    }
-                    return operation.equals("delete") && key.equals(stuck[0] + "data.parquet");
-                };
-        model.simulation.bucket().failWhen(failure(isStuck));
-        model.senders.pushBurst();
-        model.pass(Policy.LONGEST.plusDays(1));
-        model.simulation.bucket().heal();
-        model.oracle.disturb();
-        model.oracle.undeletable = _ -> false;
-    }
-
-    private boolean isReplacedBlock(String key) {
-        String folder = Model.folder(key);
-        return folder.startsWith(TENANT + "/")
-                && model.exists(folder + "meta.compacted.json")
-                && model.exists(folder + "data.parquet")
-                && !model.exists(folder + "expired.json");
-    }
-
-    /** The spans that can be in the same merged block as those of a folder, now or later. */
-    private Predicate<ModelSpan> spansNear(String folder) {
-        Map<String, SortedSet<String>> holders = model.storage.holders();
-        List<Instant> arrivals =
-                model.oracle.spans(TENANT).stream()
-                        .filter(span -> StorageChecks.blocks(holders, span).contains(folder))
-                        .map(span -> span.latestArrival)
-                        .distinct()
-                        .toList();
-        // A span of the Kafka receiver has arrived at some time before a query first found it.
-        Duration near = Duration.ofHours(2);
-        return span ->
-                arrivals.stream()
-                        .anyMatch(
-                                t ->
-                                        t.plus(near).isAfter(span.earliestArrival)
-                                                && t.minus(near).isBefore(span.latestArrival));
-    }
-
-    /** As a copy of the bucket does that meets the renaming of a meta. */
-    void loseAMeta() {
-        model.flush();
-        // A block of Tempo has no copy of its meta, and without a meta it looks unfinished.
-        List<String> live = new ArrayList<>(model.blocksWith(TENANT, "meta.json"));
-        live.retainAll(model.blocksWith(TENANT, "meta.copy.json"));
-        if (!live.isEmpty()) {
-            model.simulation.objects().delete(model.pick(live) + "meta.json");
-            recover();
-        }
-    }
-
-    /**
-     * The folder of a block that was just merged is missing, as in a copy that was made during the
-     * merge. It may come back after its inputs have been restored.
-     */
-    void loseAMergedBlock() {
-        model.redactions.awaitAll();
-        Optional<String> merged = awaitMerge();
-        if (merged.isEmpty()) {
-            return;
-        }
-        Map<String, byte[]> files = new HashMap<>();
-        for (String key : model.keys(merged.get())) {
-            files.put(key, model.read(key));
-            model.simulation.objects().delete(key);
-        }
-        boolean returns = model.random.nextBoolean();
-        if (!returns) {
-            // A restored bucket is used by new processes.
-            for (String target : List.of("backend-scheduler", "query-frontend")) {
-                String name = model.deployment.processes(target).getFirst().name();
-                model.deployment.kill(name);
-                model.deployment.start(name);
-            }
-        }
-        model.run(model.random.nextInt(12));
-        if (returns) {
-            files.forEach(model.simulation.objects()::put);
-        }
-        recover();
-    }
-
-    /** Runs until a block appears whose inputs all still exist. */
-    private Optional<String> awaitMerge() {
-        for (int push = 0; push < 2; push++) {
-            model.senders.send(model.senders.newRequests(TENANT, 2));
-            model.flush();
-        }
-        model.senders.sendLateSpansBefore(Instant.MAX);
-        model.flush();
-        model.senders.send(model.senders.newRequests(TENANT, 2));
-        for (int tick = 0; tick < 12; tick++) {
-            List<String> before = model.blocksWith(TENANT, "meta.json");
-            model.run(1);
-            Optional<String> merged =
-                    model.blocksWith(TENANT, "meta.json").stream()
-                            .filter(folder -> !before.contains(folder))
-                            .filter(
-                                    folder ->
-                                            new String(model.read(folder + "meta.json"), UTF_8)
-                                                    .contains("\"replaces\""))
-                            .findFirst();
-            if (merged.isPresent()) {
-                return merged;
-            }
-        }
-        return Optional.empty();
-    }
-
-    /** Until the scheduler has repaired the bucket, results may only be right or marked. */
-    private void recover() {
-        model.oracle.disturb();
-        model.run(model.random.nextInt(4, 8));
-        model.query(TENANT, false).checkSome(2);
-        model.pass(Duration.ofHours(6));
     }
 }

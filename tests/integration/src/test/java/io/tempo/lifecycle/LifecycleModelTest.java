@@ -1,11 +1,45 @@
 package io.tempo.lifecycle;
 
+import static io.tempo.lifecycle.Mechanism.BACKLOG_WITH_WRONG_CLOCK;
+import static io.tempo.lifecycle.Mechanism.BLOCK_BUILDER_OVERTAKEN;
+import static io.tempo.lifecycle.Mechanism.BLOCK_LOST_DURING_REDACTION;
+import static io.tempo.lifecycle.Mechanism.COUNTED_ERRORS;
+import static io.tempo.lifecycle.Mechanism.CRASH_IN_LONG_TICK;
+import static io.tempo.lifecycle.Mechanism.DELAYED_DELETION;
+import static io.tempo.lifecycle.Mechanism.DROPPED_TRACES;
+import static io.tempo.lifecycle.Mechanism.EXPIRED_BLOCKS;
+import static io.tempo.lifecycle.Mechanism.EXPIRY_WHILE_CLOCK_IS_AHEAD;
+import static io.tempo.lifecycle.Mechanism.FINISHED_REDACTIONS;
+import static io.tempo.lifecycle.Mechanism.GROUPS_WITH_SUMS;
+import static io.tempo.lifecycle.Mechanism.LOG_FOLDER_RECREATED;
+import static io.tempo.lifecycle.Mechanism.LOG_TAKEOVER;
+import static io.tempo.lifecycle.Mechanism.LOST_BLOCK_NOTICED;
+import static io.tempo.lifecycle.Mechanism.MERGED_BLOCKS;
+import static io.tempo.lifecycle.Mechanism.MERGES_WITHIN_HASH_RANGES;
+import static io.tempo.lifecycle.Mechanism.PARTIAL_RESULTS;
+import static io.tempo.lifecycle.Mechanism.RECEIVER_OVERTAKEN;
+import static io.tempo.lifecycle.Mechanism.REDACTED_LOG_RECORDS;
+import static io.tempo.lifecycle.Mechanism.REDACTION_AFTER_CLOCK_WAS_SET_BACK;
+import static io.tempo.lifecycle.Mechanism.REFUSED_REQUESTS;
+import static io.tempo.lifecycle.Mechanism.REMOVED_DUPLICATES;
+import static io.tempo.lifecycle.Mechanism.RESTART_WITH_BACKLOG;
+import static io.tempo.lifecycle.Mechanism.RESTORED_BLOCKS;
+import static io.tempo.lifecycle.Mechanism.RETRY_AFTER_REDACTION;
+import static io.tempo.lifecycle.Mechanism.RETRY_AFTER_RESTART;
+import static io.tempo.lifecycle.Mechanism.SAMPLED_CHARTS;
+import static io.tempo.lifecycle.Mechanism.SPAN_AT_END_OF_RANGE;
+import static io.tempo.lifecycle.Mechanism.STORE_MISSED;
+import static io.tempo.lifecycle.Mechanism.UNDELETABLE_BLOCK;
+import static io.tempo.lifecycle.Mechanism.VALUES_IN_BLOCK_INDEXES;
+import static io.tempo.lifecycle.Mechanism.VALUES_IN_DAY_FILES;
+import static io.tempo.lifecycle.Mechanism.WAIT_FOR_LIVE_STORE;
+
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.Seeds;
 import io.tempo.lifecycle.Scenario.Outcome;
-import io.tempo.lifecycle.Scenario.Step;
 import io.tempo.simulation.Deployment.Mode;
 import io.tempo.simulation.InSimulation;
 
@@ -17,11 +51,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * No span is lost or doubled, and deleted data stays deleted, whatever happens in whichever order.
@@ -31,157 +64,347 @@ import java.util.List;
 @ExtendWith(InSimulation.class)
 class LifecycleModelTest {
 
-    private static final int RUNS_TO_SHORTEN = 25;
+    /** The events of all modes, most of them while a clock is wrong or a redaction is open. */
+    private static final String COMMON_EVENTS =
+            """
+            STORE_TEMPO_2_BLOCKS:1, CHECK_AT_REST, PUSH_BURST, PRODUCE, PUSH_WITH_WRONG_TIME,
+            REDACT_BY_ID, RUN_SOME_STEPS, KILL, RETRY, FOLLOW, CRASH_DURING_WRITES:1, RUN_MINUTES,
+            PRODUCE_BACKLOG, RESTART, SET_CLOCK_BACK:1, PUSH, REDACT_USER, CORRECT_CLOCKS, QUERY,
+            OVERTAKE_RECEIVER, ADD_RECEIVER_PARTITION, LOSE_A_MERGED_BLOCK, AWAIT_REDACTIONS,
+            SEND_REDACTED_AGAIN:1, REDACT_LOGGING_SERVICE:1, FAIL_REQUESTS, LOSE_A_META, PASS_HOURS,
+            SET_CLOCK_AHEAD:1, CLEAR:2, CHECK_AT_REST, MISTYPE_POLICY, CHANGE_QUERY_OF_RULE,
+            PASS_NEXT_EXPIRY, CHANGE_POLICY, PASS_DAYS, FAIL_TO_DELETE_ONE_BLOCK:1, CHECK_AT_REST\
+            """;
 
-    private final Coverage coverage = new Coverage();
+    private final ScenarioRunner runner = new ScenarioRunner();
+
+    /** Checks a scenario, which is harmless unless it reaches these mechanisms. */
+    private void check(String scenario, Mechanism... mechanisms) throws IOException {
+        runner.check(Scenario.parse(scenario));
+        assertThat(runner.coverage.reached()).containsAll(List.of(mechanisms));
+    }
+
+    // ---- all events ----
+
+    /** Also fails if a changed threshold keeps the model's small data from reaching a mechanism. */
+    @Test
+    void everyKindOfEventKeepsAllPromises() throws IOException {
+        check(
+                "MONOLITHIC,2," + COMMON_EVENTS + ",PASS_UNTIL_ALL_HAS_EXPIRED",
+                EXPIRED_BLOCKS,
+                GROUPS_WITH_SUMS,
+                MERGED_BLOCKS,
+                REMOVED_DUPLICATES,
+                DROPPED_TRACES,
+                VALUES_IN_BLOCK_INDEXES,
+                VALUES_IN_DAY_FILES,
+                FINISHED_REDACTIONS,
+                COUNTED_ERRORS,
+                RESTORED_BLOCKS);
+        check("MONOLITHIC,1,PUSH_EVEN_TRAFFIC:1", SAMPLED_CHARTS);
+        check("MONOLITHIC,3,PASS_SIX_WEEKS");
+        check(
+                "FOLDER,3,TAKE_SNAPSHOT_OF_DISK,REDACT_BY_ID,UNMOUNT_STORE:3,RESTORE_SNAPSHOT_OF_DISK,"
+                    + "DELETE_FOLDER_OF_LOG,CHECK_AT_REST",
+                STORE_MISSED,
+                LOG_FOLDER_RECREATED);
+        check(
+                "REPLICAS,3,ADD_OR_REMOVE_REPLICA,FAIL_REPLICA,PUSH,KILL,RETRY,CHECK_AT_REST",
+                PARTIAL_RESULTS);
+        check(
+                "BUCKET_LOG,3,STALL_BUCKET:2,PAUSE_REPLICA,CUT_OFF_REPLICA,KILL,CHECK_AT_REST",
+                REFUSED_REQUESTS,
+                LOG_TAKEOVER);
+        check(
+                "MICROSERVICES,3,CHANGE_PARTITIONS,REBALANCE,CHANGE_BROKER_VERSION,PAUSE_SCHEDULER,"
+                        + "PAUSE_LIVE_STORE,PAUSE_BLOCK_BUILDER:1,CHECK_AT_REST",
+                WAIT_FOR_LIVE_STORE);
+
+        assertThat(runner.coverage.happened()).contains(Event.values());
+    }
 
     @ParameterizedTest
-    @ValueSource(strings = {"MONOLITHIC", "MICROSERVICES"})
+    @ValueSource(strings = {"FOLDER", "REPLICAS", "BUCKET_LOG"})
+    @FullSuite
+    void commonEventsKeepAllPromises(String mode) throws IOException {
+        check(mode + ",2," + COMMON_EVENTS, VALUES_IN_DAY_FILES, FINISHED_REDACTIONS);
+    }
+
+    @Test
+    @FullSuite
+    void commonEventsKeepAllPromisesInMicroservicesMode() throws IOException {
+        check(
+                "MICROSERVICES,2," + COMMON_EVENTS,
+                VALUES_IN_DAY_FILES,
+                FINISHED_REDACTIONS,
+                MERGES_WITHIN_HASH_RANGES);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"MONOLITHIC", "FOLDER", "REPLICAS", "BUCKET_LOG", "MICROSERVICES"})
+    @FullSuite
     void seededScenarioKeepsAllPromises(String mode) throws IOException {
-        check(Scenario.generate(Mode.valueOf(mode), Seeds.ofRun()));
+        runner.check(Scenario.generate(Mode.valueOf(mode), Seeds.ofRun()));
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(strings = {"MONOLITHIC", "REPLICAS", "BUCKET_LOG"})
     @FullSuite
-    void secondSeedKeepsAllPromises() throws IOException {
-        check(Scenario.generate(Mode.MONOLITHIC, Seeds.ofRun() + 1));
-    }
-
-    @Test
-    @FullSuite
-    void scenarioRepeatsFromItsText() throws IOException {
+    void scenarioRepeatsFromItsText(String mode) throws IOException {
         Scenario scenario =
                 Scenario.parse(
-                        "MONOLITHIC,7,PUSH_BURST:1,CRASH_DURING_WRITES:2,REDACT_USER:3,KILL:4,AWAIT_REDACTIONS:5");
+                        mode
+                                + ",7,PUSH_BURST:1,CRASH_DURING_WRITES:2,REDACT_USER:3,KILL:4,AWAIT_REDACTIONS:5");
 
-        Outcome first = check(scenario);
-        Outcome second = check(Scenario.parse(scenario.toString()));
+        Outcome first = runner.check(scenario);
+        Outcome second = runner.check(Scenario.parse(scenario.toString()));
 
         assertThat(second.bucket()).isNotEmpty().isEqualTo(first.bucket());
     }
 
-    /** Fails if a changed threshold keeps the model's small data from reaching a mechanism. */
-    @ParameterizedTest
-    @ValueSource(strings = {"MONOLITHIC", "MICROSERVICES"})
+    @Test
     @FullSuite
-    void eventsReachAllMechanisms(String name) throws IOException {
-        Mode mode = Mode.valueOf(name);
-        List<Step> steps = new ArrayList<>();
-        for (Event event : Event.values()) {
-            if (event.weight(mode) > 0) {
-                steps.add(new Step(event, 0));
-            }
-        }
-
-        check(new Scenario(mode, 1, steps));
-
-        assertThat(coverage.reached())
-                .contains(
-                        "expired blocks",
-                        "finished redactions",
-                        "groups with sums",
-                        "merged blocks",
-                        "removed duplicates",
-                        "sampled charts",
-                        "values in block indexes",
-                        "values in day files");
-        if (mode == Mode.MICROSERVICES) {
-            assertThat(coverage.reached()).contains("merges within hash ranges");
-        }
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"MONOLITHIC", "MICROSERVICES"})
-    @FullSuite
-    void bucketStopsGrowingOverSixWeeks(String mode) throws IOException {
-        check(Scenario.parse(mode + ",1,PASS_SIX_WEEKS,PASS_UNTIL_ALL_HAS_EXPIRED"));
+    void bucketStopsGrowingInMicroservicesMode() throws IOException {
+        check("MICROSERVICES,1,PASS_SIX_WEEKS,PASS_UNTIL_ALL_HAS_EXPIRED", EXPIRED_BLOCKS);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"MONOLITHIC", "MICROSERVICES"})
     @FullSuite
     void redactionKeepsLaterSpansIfAsked(String mode) throws IOException {
-        check(Scenario.parse(mode + ",1,PUSH_BURST:2,CLEAR:2,CHECK_AT_REST"));
+        check(mode + ",1,PUSH_BURST:2,CLEAR:2,CHECK_AT_REST", FINISHED_REDACTIONS);
     }
 
-    /** Each of these has failed, and stays whatever the generator draws. */
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
+    // ---- one bug each, whether it was fixed or is planted by tests/planted ----
+
+    @Test
+    void restartKeepsRecordsThatWaitInTheKafkaReceiver() throws IOException {
+        check(
                 "MONOLITHIC,1,PRODUCE_BACKLOG,RUN_MINUTES:1,RESTART,CHECK_AT_REST",
-                "MONOLITHIC,880121,PRODUCE_BACKLOG:864,SET_CLOCK_AHEAD:517,PASS_UNTIL_ALL_HAS_EXPIRED",
-                "MONOLITHIC,1,OVERTAKE_RECEIVER,ADD_RECEIVER_PARTITION,CHECK_AT_REST",
-                "MONOLITHIC,1,STORE_TEMPO_2_BLOCKS:1,PASS_HOURS,CHECK_AT_REST",
-                "MONOLITHIC,1,STORE_TEMPO_2_BLOCKS:28,CHECK_AT_REST",
-                "MONOLITHIC,1,PUSH_BURST,PASS_HOURS,REDACT_LOGGING_SERVICE:1,AWAIT_REDACTIONS",
-                "MONOLITHIC,21,PUSH_BURST,PASS_HOURS:1,PASS_HOURS:2,PASS_HOURS:3,PASS_HOURS:4,"
-                        + "CHANGE_POLICY:6,PASS_UNTIL_ALL_HAS_EXPIRED",
-                "MONOLITHIC,1,PUSH_EVEN_TRAFFIC:1",
-                "MONOLITHIC,1,PUSH_BURST,DELETE_FOLDER_OF_LOG:1,PUSH:2,KILL,CHECK_AT_REST",
-                "MONOLITHIC,840814909,PUSH_BURST:904,PASS_HOURS:910,LOSE_A_META:604,PUSH:812,"
-                        + "PUSH:939,FAIL_REQUESTS:616,SET_CLOCK_AHEAD:342,PASS_HOURS:870,"
-                        + "STORE_TEMPO_2_BLOCKS:288,FAIL_TO_DELETE_ONE_BLOCK:841",
-                "MONOLITHIC,2,FAIL_TO_DELETE_ONE_BLOCK:1",
-                "MICROSERVICES,1020248,PRODUCE_BACKLOG:470,PASS_HOURS:398,CRASH_DURING_WRITES:665,"
-                        + "PASS_DAYS:55",
-                "MONOLITHIC,4096,PUSH:1,RUN_MINUTES,REDACT_BY_ID:1,PUSH:2,AWAIT_REDACTIONS,"
-                        + "RETRY:1,RETRY:2,RETRY:3,QUERY:1"
-            })
-    @FullSuite
-    void fixedBugStaysFixed(String scenario) throws IOException {
-        check(Scenario.parse(scenario));
+                RESTART_WITH_BACKLOG);
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "model.scenario", matches = ".+")
-    void given() throws IOException {
-        check(Scenario.parse(System.getProperty("model.scenario")));
+    void spansOfTempo2CountOnce() throws IOException {
+        check("MONOLITHIC,1,STORE_TEMPO_2_BLOCKS:1,PASS_HOURS,CHECK_AT_REST", REMOVED_DUPLICATES);
     }
 
-    /** Runs consecutive seeds, from that of the test run, in both modes. */
+    @Test
+    void spansExpireNeitherEarlyNorLate() throws IOException {
+        check("MONOLITHIC,2,PUSH:1,PASS_NEXT_EXPIRY,CHECK_AT_REST", DROPPED_TRACES);
+    }
+
+    @Test
+    void retryAfterKillCountsOnce() throws IOException {
+        check("MONOLITHIC,1,PUSH:1,KILL,RETRY:1,QUERY:1", RETRY_AFTER_RESTART);
+    }
+
+    @Test
+    void redactionDeletesLocalBlocks() throws IOException {
+        check(
+                "MONOLITHIC,4096,PUSH:1,RUN_MINUTES:1,REDACT_BY_ID:1,AWAIT_REDACTIONS",
+                FINISHED_REDACTIONS);
+    }
+
+    @Test
+    void changedRuleAppliesToRewrittenBlocks() throws IOException {
+        check(
+                "MONOLITHIC,2,PUSH_BURST,PASS_DAYS:1,CHANGE_QUERY_OF_RULE,PASS_DAYS:1," + "QUERY:1",
+                DROPPED_TRACES,
+                DELAYED_DELETION);
+    }
+
+    @Test
+    void redactionWaitsForLiveStores() throws IOException {
+        check(
+                "MICROSERVICES,4096,PUSH:1,RUN_MINUTES,REDACT_BY_ID:1,AWAIT_REDACTIONS",
+                WAIT_FOR_LIVE_STORE,
+                FINISHED_REDACTIONS);
+    }
+
+    @Test
+    @FullSuite
+    void redactionWaitsForPausedLiveStore() throws IOException {
+        check(
+                "MICROSERVICES,4096,PAUSE_LIVE_STORE:4096,AWAIT_REDACTIONS",
+                WAIT_FOR_LIVE_STORE,
+                FINISHED_REDACTIONS);
+    }
+
+    @Test
+    @FullSuite
+    void unmountedVolumeLosesNoSpans() throws IOException {
+        check("FOLDER,3,PUSH:1,UNMOUNT_STORE:3,CHECK_AT_REST", STORE_MISSED);
+    }
+
+    @Test
+    @FullSuite
+    void redactionDeletesLocalBlocksAfterClockWasSetBack() throws IOException {
+        check(
+                "MONOLITHIC,4096,SET_CLOCK_AHEAD:2,PUSH:1,RUN_MINUTES:1,CORRECT_CLOCKS,"
+                        + "REDACT_BY_ID:1,AWAIT_REDACTIONS",
+                REDACTION_AFTER_CLOCK_WAS_SET_BACK,
+                FINISHED_REDACTIONS);
+    }
+
+    @Test
+    @FullSuite
+    void shortBucketOutageDoublesNoSpans() throws IOException {
+        check("BUCKET_LOG,2,STALL_BUCKET:2,CHECK_AT_REST", REFUSED_REQUESTS);
+    }
+
+    @Test
+    @FullSuite
+    void clearRewritesRestoredBlock() throws IOException {
+        check(
+                "MONOLITHIC,3,PUSH_BURST,RUN_MINUTES:1,CLEAR:3,LOSE_A_MERGED_BLOCK:3,"
+                        + "CHECK_AT_REST",
+                BLOCK_LOST_DURING_REDACTION,
+                LOST_BLOCK_NOTICED);
+    }
+
+    @Test
+    @FullSuite
+    void overtakenBlockBuilderLeavesNoRedactedSpans() throws IOException {
+        check(
+                "MICROSERVICES,104,FOLLOW:372,RETRY:947,LOSE_A_META:103,"
+                        + "PAUSE_BLOCK_BUILDER:367,RUN_SOME_STEPS:674,QUERY:29,RUN_MINUTES:9,"
+                        + "PUSH_WITH_WRONG_TIME:887,PASS_HOURS:973",
+                BLOCK_BUILDER_OVERTAKEN,
+                FINISHED_REDACTIONS);
+    }
+
+    @Test
+    @FullSuite
+    void backlogStoredWhileClockIsAheadExpiresLater() throws IOException {
+        check(
+                "MONOLITHIC,880121,PRODUCE_BACKLOG:864,SET_CLOCK_AHEAD:517,"
+                        + "PASS_UNTIL_ALL_HAS_EXPIRED",
+                BACKLOG_WITH_WRONG_CLOCK,
+                EXPIRED_BLOCKS);
+    }
+
+    @Test
+    @FullSuite
+    void overtakenKafkaReceiverResumesAtOldestRecord() throws IOException {
+        check(
+                "MONOLITHIC,1,OVERTAKE_RECEIVER,ADD_RECEIVER_PARTITION,CHECK_AT_REST",
+                RECEIVER_OVERTAKEN);
+    }
+
+    @Test
+    @FullSuite
+    void deduplicationMergesNoBlocksAcrossWindows() throws IOException {
+        check("MONOLITHIC,1,STORE_TEMPO_2_BLOCKS:28,CHECK_AT_REST", REMOVED_DUPLICATES);
+    }
+
+    @Test
+    @FullSuite
+    void redactionFindsServiceThatOnlyLogs() throws IOException {
+        check(
+                "MONOLITHIC,1,PUSH_BURST,PASS_HOURS,REDACT_LOGGING_SERVICE:1," + "AWAIT_REDACTIONS",
+                REDACTED_LOG_RECORDS,
+                FINISHED_REDACTIONS);
+    }
+
+    @Test
+    @FullSuite
+    void addedRuleAppliesToRewrittenBlocks() throws IOException {
+        check(
+                "MONOLITHIC,21,PUSH_BURST,PASS_HOURS:1,PASS_HOURS:2,PASS_HOURS:3,"
+                        + "PASS_HOURS:4,CHANGE_POLICY:6,PASS_UNTIL_ALL_HAS_EXPIRED",
+                DROPPED_TRACES,
+                DELAYED_DELETION);
+    }
+
+    @Test
+    @FullSuite
+    void spanWithWrongTimeDoesNotDistortSampledChart() throws IOException {
+        check("MONOLITHIC,1,PUSH_EVEN_TRAFFIC:1", SAMPLED_CHARTS);
+    }
+
+    @Test
+    @FullSuite
+    void spansAfterDeletedLogFolderSurviveKill() throws IOException {
+        check(
+                "MONOLITHIC,1,PUSH_BURST,DELETE_FOLDER_OF_LOG:1,PUSH:2,KILL,CHECK_AT_REST",
+                LOG_FOLDER_RECREATED);
+    }
+
+    @Test
+    @FullSuite
+    void blocksMarkedWhileClockIsAheadAreDeleted() throws IOException {
+        check(
+                "MONOLITHIC,2,PUSH_BURST,PASS_HOURS,SET_CLOCK_AHEAD:1,PASS_HOURS:1,"
+                        + "PASS_UNTIL_ALL_HAS_EXPIRED",
+                EXPIRY_WHILE_CLOCK_IS_AHEAD,
+                RESTORED_BLOCKS);
+    }
+
+    @Test
+    @FullSuite
+    void undeletableBlockStopsNoOtherDeletion() throws IOException {
+        check("MONOLITHIC,2,FAIL_TO_DELETE_ONE_BLOCK:1", UNDELETABLE_BLOCK);
+    }
+
+    @Test
+    @FullSuite
+    void outageAfterCrashDelaysRewritesByADay() throws IOException {
+        check(
+                "MICROSERVICES,1020248,PRODUCE_BACKLOG:470,PASS_HOURS:398,"
+                        + "CRASH_DURING_WRITES:665,PASS_DAYS:55",
+                CRASH_IN_LONG_TICK,
+                DELAYED_DELETION);
+    }
+
+    @Test
+    @FullSuite
+    void retryAfterAnotherRedactionCountsOnce() throws IOException {
+        check(
+                "MONOLITHIC,4096,PUSH:1,RUN_MINUTES,REDACT_BY_ID:1,PUSH:2,"
+                        + "AWAIT_REDACTIONS,RETRY:1,RETRY:2,RETRY:3,QUERY:1",
+                RETRY_AFTER_REDACTION);
+    }
+
+    @Test
+    @FullSuite
+    void spanAtEndOfRangeCounts() throws IOException {
+        check("MONOLITHIC,6,PUSH:268,CLEAR:767,QUERY:725", SPAN_AT_END_OF_RANGE);
+    }
+
+    // ---- runs by hand ----
+
+    /** Runs the scenarios of a property, which are separated by semicolons. */
+    @Test
+    @EnabledIfSystemProperty(named = "model.scenario", matches = ".+")
+    void given() {
+        assertAll(
+                Stream.of(System.getProperty("model.scenario").split(";", -1))
+                        .map(text -> () -> check(text)));
+    }
+
+    /** Runs consecutive seeds, from that of the test run, in all modes. Reports every failure. */
     @Test
     @EnabledIfSystemProperty(named = "model.minutes", matches = "[0-9]+")
     void freshSeeds() throws IOException {
         long end = System.nanoTime() + Duration.ofMinutes(Long.getLong("model.minutes")).toNanos();
         Duration simulated = Duration.ZERO;
+        List<String> failures = new ArrayList<>();
         int scenarios = 0;
         for (long seed = Seeds.ofRun(); System.nanoTime() - end < 0; seed++, scenarios++) {
-            // A scenario in microservices mode takes three times as long.
-            Mode mode = seed % 4 == 0 ? Mode.MICROSERVICES : Mode.MONOLITHIC;
-            simulated = simulated.plus(check(Scenario.generate(mode, seed)).simulated());
+            Mode mode = Mode.values()[Math.floorMod(seed, Mode.values().length)];
+            try {
+                simulated = simulated.plus(runner.check(Scenario.generate(mode, seed)).simulated());
+            } catch (AssertionError e) {
+                System.out.println(e.getMessage());
+                failures.add(mode + "," + seed);
+            }
         }
         System.out.printf(
-                "%d seeds from %d on have passed, with %d simulated days. They have reached: %s%n",
-                scenarios, Seeds.ofRun(), simulated.toDays(), coverage.reached());
-    }
-
-    private Outcome check(Scenario scenario) throws IOException {
-        Outcome outcome = scenario.run(coverage);
-        if (outcome.failure().isEmpty()) {
-            return outcome;
-        }
-        Scenario shorter = scenario.shorten(outcome, RUNS_TO_SHORTEN);
-        Outcome again = shorter.run(coverage);
-        Outcome shown = again.failure().isPresent() ? again : outcome;
-        Path report =
-                Path.of("target", "model-%s-%d.log".formatted(scenario.mode(), scenario.seed()));
-        Files.createDirectories(report.getParent());
-        Files.writeString(
-                report,
-                String.join("\n", shown.log()) + "\n\n" + String.join("\n", shown.bucket()));
-        Throwable failure = shown.failure().orElseThrow();
-        throw new AssertionError(
-                """
-                Seed %d fails in mode %s: %s
-                The log and the bucket are in %s. Repeat the shortened sequence with
-                  -Dtest=LifecycleModelTest#given -Dmodel.scenario=%s\
-                """
-                        .formatted(
-                                scenario.seed(),
-                                scenario.mode(),
-                                failure.getMessage(),
-                                report.toAbsolutePath(),
-                                shorter),
-                failure);
+                "%d seeds from %d on have run, with %d simulated days. They have reached: %s%n",
+                scenarios, Seeds.ofRun(), simulated.toDays(), runner.coverage.reached());
+        assertThat(failures)
+                .withFailMessage("the seeds %s have failed; see above", failures)
+                .isEmpty();
     }
 }

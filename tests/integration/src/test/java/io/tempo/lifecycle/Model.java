@@ -1,14 +1,13 @@
 package io.tempo.lifecycle;
 
-import io.tempo.core.storage.ObjectInfo;
 import io.tempo.lifecycle.ModelSpan.State;
+import io.tempo.simulation.Client;
 import io.tempo.simulation.Deployment;
 import io.tempo.simulation.Deployment.Mode;
 import io.tempo.simulation.SimulatedProcess;
 import io.tempo.simulation.Simulation;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -25,6 +24,7 @@ final class Model implements AutoCloseable {
     /** Background tasks run once for each tick. Longer ticks are cheaper, and less exact. */
     static final Duration LONG_TICK = Duration.ofHours(2);
 
+    private static final Duration LEASE_TAKEOVER = Duration.ofMinutes(3);
     private static final int MAX_TICKS_TO_FLUSH = 40;
     private static final int QUIET_TICKS = 12;
     private static final int MAX_TICKS_UNTIL_REST = 400;
@@ -52,17 +52,27 @@ final class Model implements AutoCloseable {
     final RedactionEvents redactions = new RedactionEvents(this);
     final RetentionEvents retention = new RetentionEvents(this);
     final FaultEvents faults = new FaultEvents(this);
+    final StoreEvents store = new StoreEvents(this);
+    final ClockEvents clocks = new ClockEvents(this);
+    final ReplicaEvents replicas = new ReplicaEvents(this);
     final Coverage coverage;
 
     /** Of the running event, so that removing another event does not change this one. */
     Random random;
 
+    /** The running event clears this if it finds nothing to act on. */
+    boolean hasEffect;
+
     private final Intervals intervals;
     private int shardSize;
-    private int ticksSinceLongTick = QUIET_TICKS;
+    private boolean isInLongTick;
 
-    /** The default intervals, or short ones, with which a redaction ends within five minutes. */
-    private record Intervals(Duration tick, Duration deletionDelay, Map<String, Object> settings) {
+    /**
+     * The default intervals, or short ones, with which a redaction ends within five minutes.
+     *
+     * @param retention the interval of retention, and how long it keeps the files of expired blocks
+     */
+    private record Intervals(Duration tick, Duration retention, Map<String, Object> settings) {
         static final Intervals DEFAULT =
                 new Intervals(Duration.ofMinutes(2), Duration.ofHours(1), Map.of());
         static final Intervals SHORT =
@@ -84,13 +94,17 @@ final class Model implements AutoCloseable {
         random = new Random(seed);
         Instant start = Instant.parse("2024-01-05T00:00:00Z").plusSeconds(random.nextInt(86_400));
         simulation = new Simulation(seed, start, SIZES);
-        oracle = new Oracle(simulation::now);
-        traffic = new Traffic(oracle);
         intervals = random.nextBoolean() ? Intervals.SHORT : Intervals.DEFAULT;
+        oracle = new Oracle(simulation::now, intervals.retention, intervals.retention);
+        traffic = new Traffic(oracle);
         TENANTS.forEach(tenant -> oracle.setPolicy(tenant, Policy.random(random)));
         ReceiverTopic.THROTTLED.forEach(
                 tenant -> oracle.setPolicy(tenant, new Policy(Duration.ofDays(2), List.of())));
         Map<String, Object> settings = new HashMap<>(intervals.settings);
+        if (mode != Mode.MICROSERVICES) {
+            // Local blocks then outlive a redaction, unless it deletes them.
+            settings.remove("live_store.complete_block_timeout");
+        }
         settings.putAll(topic.create());
         settings.put("distributor.exceptions_from_logs", true);
         settings.put("storage.trace.block.bloom_filter_shard_size_bytes", 1024);
@@ -155,7 +169,7 @@ final class Model implements AutoCloseable {
     // ---- the bucket ----
 
     List<String> keys(String prefix) {
-        return simulation.objects().list(prefix).stream().map(ObjectInfo::key).toList();
+        return deployment.storage().keys(prefix);
     }
 
     boolean exists(String key) {
@@ -163,11 +177,7 @@ final class Model implements AutoCloseable {
     }
 
     byte[] read(String key) {
-        try {
-            return simulation.objects().get(key);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return deployment.storage().read(key);
     }
 
     /** The folders of a tenant that have a file of this name, each with a final slash. */
@@ -187,22 +197,30 @@ final class Model implements AutoCloseable {
     /** Runs all background work that is due after some time, and restarts what has crashed. */
     void tick(Duration time) {
         senders.sendLateSpansBefore(now().plus(time));
+        isInLongTick = time.compareTo(Duration.ofMinutes(10)) > 0;
+        if (isInLongTick && hasNewScheduler()) {
+            // It gets the lease only now, and takes the time since the last pass for an outage.
+            oracle.delayDeletionFrom(now().plus(time).plus(LONG_TICK));
+        }
         if (time.compareTo(intervals.tick) > 0) {
             simulation.longTick(time, random);
-            ticksSinceLongTick = 0;
         } else {
-            ticksSinceLongTick += time.equals(intervals.tick) ? 1 : 0;
             simulation.tick(time, random);
         }
+        isInLongTick = false;
+        oracle.passes.ticked(now(), time);
+        clocks.correctIfDue();
         deployment.restartDead();
     }
 
-    /**
-     * Whether a process may be behind because of a long tick. A separate live-store needs several
-     * passes to delete a copy, and a redaction waits only a fixed time for that.
-     */
-    boolean isStalled(SimulatedProcess process) {
-        return process.name().startsWith("live-store") && ticksSinceLongTick < QUIET_TICKS;
+    private boolean hasNewScheduler() {
+        return deployment.processes("backend-scheduler").stream()
+                .anyMatch(process -> process.started().isAfter(now().minus(LEASE_TAKEOVER)));
+    }
+
+    /** Whether the running tick is so long that a crash in it looks like an outage. */
+    boolean isInLongTick() {
+        return isInLongTick;
     }
 
     /** Runs ticks that are shorter than most intervals. */
@@ -270,17 +288,24 @@ final class Model implements AutoCloseable {
 
     // ---- checks ----
 
-    /** Lists and checks a tenant's visible spans. */
+    /** Lists and checks a tenant's visible spans, as one query-frontend or replica shows them. */
     QueryChecks query(String tenant, boolean isAtRest) {
         deployment.awaitReady(random);
         redactions.follow();
-        return new QueryChecks(this, tenant, isAtRest, random).list();
+        List<Client> apis = deployment.queryApis();
+        Client api = apis.size() == 1 ? apis.getFirst() : pick(apis);
+        return new QueryChecks(this, api, tenant, isAtRest).list();
     }
 
     /** Lets all work end, and then checks everything without any tolerance. */
     void checkAtRest() {
         tempo2.storeHeldBlocks();
         deployment.processes().forEach(SimulatedProcess::resume);
+        clocks.correct();
+        store.awaitRepairs();
+        while (oracle.mayHideAll()) {
+            pass(LONG_TICK);
+        }
         redactions.awaitAll();
         topic.awaitConsumed();
         runUntilRest();
@@ -296,7 +321,7 @@ final class Model implements AutoCloseable {
             }
         }
         storage.checkErased();
-        storage.checkStored(intervals.deletionDelay);
+        storage.checkStored();
         coverage.look(this);
     }
 

@@ -1,11 +1,9 @@
 package io.tempo.lifecycle;
 
-import com.google.common.collect.Comparators;
-
-import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /** A span of the model, or a log record with an exception, and what has happened to it. */
 final class ModelSpan {
@@ -49,11 +47,14 @@ final class ModelSpan {
     Instant earliestArrival = Instant.MAX;
     Instant latestArrival = Instant.MAX;
 
-    /** How far the server's clock may have been ahead when it stored this span. */
-    Duration clockError = Duration.ZERO;
+    /** Since when a retention policy has allowed to drop it; empty if none has. */
+    Optional<Instant> expirableSince = Optional.empty();
 
-    /** How often it was stored. Only Tempo 2 has stored spans more than once. */
+    /** How often Tempo 2 has stored it. Only a result with a warning may count these copies. */
     int copies = 1;
+
+    /** How many further copies retries may have stored, in the cases of {@code docs/peers.md}. */
+    int repeats;
 
     ModelSpan(
             ModelTrace trace,
@@ -80,10 +81,7 @@ final class ModelSpan {
         state = next;
         earliestArrival = time;
         latestArrival = time;
-    }
-
-    void addClockError(Duration error) {
-        clockError = Comparators.max(clockError, error);
+        expirableSince = Optional.empty();
     }
 
     @Override

@@ -1,9 +1,7 @@
 package io.tempo.lifecycle;
 
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /** A trace of the model. Its first span is the root. */
 final class ModelTrace {
@@ -14,9 +12,6 @@ final class ModelTrace {
 
     /** Whether its spans arrive over an hour apart, so that they may count as several traces. */
     boolean isScattered;
-
-    /** Since when a retention policy has allowed to drop it; empty if none has. */
-    Optional<Instant> expirableSince = Optional.empty();
 
     ModelTrace(String tenant, String id) {
         this.tenant = tenant;

@@ -1,5 +1,8 @@
 package io.tempo.lifecycle;
 
+import static com.google.common.collect.Comparators.max;
+import static com.google.common.collect.Comparators.min;
+
 import io.tempo.lifecycle.ModelSpan.State;
 
 import java.time.Duration;
@@ -7,6 +10,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,28 +31,48 @@ final class Oracle {
     private static final Duration EARLY = Duration.ofMinutes(10);
 
     /** A merged block ends up to a compaction window after a span, which a clock may lead too. */
-    private static final Duration WINDOW = Duration.ofMinutes(80);
+    static final Duration WINDOW = Duration.ofMinutes(80);
 
-    /** A change takes several passes of periodic tasks, and a long tick runs only one. */
-    private static final Duration PASSES = Model.LONG_TICK.multipliedBy(3);
+    /**
+     * Retention or its job changes the bucket, the scheduler lists it, and others read its index.
+     */
+    private static final int PASSES_TO_HIDE = 3;
+
+    /** Then the files and the indexes with their values are deleted. */
+    private static final int PASSES_TO_ERASE = 5;
+
+    final WrongClocks wrongClocks = new WrongClocks();
+    final Passes passes;
 
     private final InstantSource clock;
+    private final Duration deletionDelay;
     private final Map<String, List<ModelTrace>> traces = new TreeMap<>();
     private final Map<String, Policy> policies = new TreeMap<>();
     private Instant policiesSince;
 
-    /** The last time at which a deletion delay may have begun, or retention was hindered. */
-    private Instant disturbed;
+    /** Until this time, something may have kept retention from working. */
+    private Instant hindered;
 
-    /** Whether a wrong policy or clock may hide any span until it is corrected. */
+    /** By tenant, the last time at which the day of {@code bulk_delete_delay} may have begun. */
+    private final Map<String, Instant> delayed = new HashMap<>();
+
+    /** Whether a wrong policy may hide any span until it is corrected. */
     boolean isMistaken;
+
+    /** Until this time, a scheduler's clock may be so far ahead that all blocks are marked. */
+    private Optional<Instant> allExpiredUntil = Optional.empty();
+
+    /** How far a scheduler's clock is ahead, if that expires too little to delay the deletion. */
+    private Duration schedulerLead = Duration.ZERO;
 
     /** Spans that a lasting fault of the bucket may keep from being deleted. */
     Predicate<ModelSpan> undeletable = _ -> false;
 
-    Oracle(InstantSource clock) {
+    Oracle(InstantSource clock, Duration retentionInterval, Duration deletionDelay) {
         this.clock = clock;
-        this.disturbed = clock.instant();
+        this.deletionDelay = deletionDelay;
+        this.passes = new Passes(clock.instant(), retentionInterval);
+        this.hindered = clock.instant();
         this.policiesSince = clock.instant();
     }
 
@@ -72,107 +96,170 @@ final class Oracle {
         return tenants().stream().flatMap(tenant -> spans(tenant).stream());
     }
 
-    // ---- policies ----
+    // ---- policies and faults ----
 
     Policy policy(String tenant) {
         return policies.get(tenant);
     }
 
     void setPolicy(String tenant, Policy policy) {
-        traces.values().forEach(all -> all.forEach(this::noteExpiry));
+        spans().forEach(this::noteExpiry);
         policies.put(tenant, policy);
         policiesSince = clock.instant();
-        disturb();
+        hinderUntil(clock.instant());
+        delayed.merge(tenant, clock.instant(), (a, b) -> max(a, b));
     }
 
-    void disturb() {
-        disturbed = clock.instant();
+    /** Notes that a fault may keep retention from working until then. */
+    void hinderUntil(Instant time) {
+        hindered = max(hindered, time);
     }
 
-    /** When the current policy allows to drop a trace. */
-    Instant earliestExpiry(ModelTrace trace) {
-        Policy policy = policy(trace.tenant);
-        List<ModelSpan> sent = trace.sentSpans();
-        if (sent.isEmpty()) {
-            return Instant.MAX;
-        }
-        // The fragments of a scattered trace, or the rest of a damaged one, match by themselves.
-        Duration retention =
-                trace.isScattered || sent.stream().anyMatch(span -> span.state == State.IN_DOUBT)
-                        ? Collections.min(retentionsOfParts(policy, sent))
-                        : policy.retention(sent);
-        return Collections.min(sent.stream().map(span -> span.earliestArrival).toList())
-                .plus(retention)
-                .minus(EARLY);
+    /** As {@link #hinderUntil}, for a fault that looks like an outage or a jump of the clock. */
+    void delayDeletionFrom(Instant time) {
+        hinderUntil(time);
+        policies.keySet().forEach(tenant -> delayed.merge(tenant, time, (a, b) -> max(a, b)));
     }
 
-    private static List<Duration> retentionsOfParts(Policy policy, List<ModelSpan> spans) {
-        return spans.stream().map(span -> policy.retention(List.of(span))).toList();
-    }
-
-    private void noteExpiry(ModelTrace trace) {
-        if (trace.expirableSince.isEmpty() && earliestExpiry(trace).isBefore(clock.instant())) {
-            trace.expirableSince =
-                    Optional.of(Collections.max(List.of(earliestExpiry(trace), policiesSince)));
+    /** Notes that a scheduler's clock is wrong until that time at most. */
+    void schedulerClockIsWrong(Duration error, Instant until) {
+        delayDeletionFrom(until);
+        if (error.compareTo(Policy.LONGEST) > 0) {
+            allExpiredUntil = Optional.of(max(allExpiredUntil.orElse(until), until));
+        } else {
+            schedulerLead = max(schedulerLead, error);
         }
     }
 
-    /** The longest retention that a fragment with this span can have. */
-    private Duration longestRetention(ModelSpan span) {
+    void clocksAreRight() {
+        spans().forEach(this::noteExpiry);
+        schedulerLead = Duration.ZERO;
+        wrongClocks.endAll(clock.instant());
+    }
+
+    /** Whether a mistake, or its correction that queries have not seen yet, may hide any span. */
+    boolean mayHideAll() {
+        return isMistaken || allExpiredUntil.filter(time -> !passes.haveRun(2, time)).isPresent();
+    }
+
+    // ---- expiry ----
+
+    /** When the current policy allows to drop a span that was sent. */
+    Instant earliestExpiry(ModelSpan span) {
         Policy policy = policy(span.trace.tenant);
-        return Collections.max(
-                span.trace.sentSpans().stream()
-                        .map(other -> policy.retention(List.of(span, other)))
-                        .toList());
+        List<ModelSpan> sent = span.trace.sentSpans();
+        Instant asPart = expiry(span, shortestRetention(span));
+        if (span.trace.isScattered
+                || wrongClocks.mayHaveSeparated(span.trace)
+                || sent.stream().anyMatch(s -> s.state != State.STORED)) {
+            return asPart;
+        }
+        // The rest of a trace that has lost a fragment is matched by itself.
+        Duration whole = policy.retention(sent);
+        Instant firstLoss =
+                Collections.min(
+                        sent.stream()
+                                .map(
+                                        s ->
+                                                min(
+                                                        expiry(s, whole),
+                                                        s.expirableSince.orElse(Instant.MAX)))
+                                .toList());
+        return min(expiry(span, whole), max(firstLoss, asPart));
     }
 
-    private boolean isOverdue(ModelSpan span, Duration retention, Duration delay) {
-        if (span.state == State.UNSENT || span.state == State.QUEUED) {
-            return false;
+    private Instant expiry(ModelSpan span, Duration retention) {
+        return wrongClocks.earliestDate(span).plus(retention).minus(EARLY);
+    }
+
+    /** The retentions that a fragment with this span can have. */
+    private List<Duration> retentions(ModelSpan span) {
+        Policy policy = policy(span.trace.tenant);
+        return span.trace.sentSpans().stream()
+                .map(other -> policy.retention(List.of(span, other)))
+                .toList();
+    }
+
+    private Duration shortestRetention(ModelSpan span) {
+        return Collections.min(retentions(span));
+    }
+
+    private void noteExpiry(ModelSpan span) {
+        if (span.state == State.UNSENT || span.expirableSince.isPresent()) {
+            return;
         }
-        Instant expiry = span.latestArrival.plus(span.clockError).plus(WINDOW).plus(retention);
-        return Collections.max(List.of(expiry, disturbed.plus(delay)))
-                .plus(PASSES)
-                .isBefore(clock.instant());
+        Instant expiry = earliestExpiry(span).minus(schedulerLead);
+        if (expiry.isBefore(clock.instant())) {
+            span.expirableSince = Optional.of(max(expiry, policiesSince));
+        }
+    }
+
+    /** Whether a policy has allowed to drop a span that was sent. */
+    boolean mayHaveExpired(ModelSpan span) {
+        noteExpiry(span);
+        return span.expirableSince.isPresent();
+    }
+
+    /** Whether the current policy keeps a span until a time, whatever earlier ones allowed. */
+    boolean isKeptUntil(ModelSpan span, Instant time) {
+        return expiry(span, shortestRetention(span)).minus(schedulerLead).isAfter(time);
+    }
+
+    /** Whether a {@code block_retention} of this length must have hidden a span by now. */
+    boolean isOlderThan(ModelSpan span, Duration retention) {
+        return passes.haveRunWithRetention(PASSES_TO_HIDE, latestExpiry(span, retention));
+    }
+
+    private Instant latestExpiry(ModelSpan span, Duration retention) {
+        return max(wrongClocks.latestDate(span).plus(WINDOW).plus(retention), hindered);
+    }
+
+    /** A rewrite without some traces cannot be undone, so it waits for a delay, as deletions do. */
+    private Instant latestRemoval(ModelSpan span) {
+        return max(
+                latestExpiry(span, Collections.max(retentions(span))),
+                delayed.get(span.trace.tenant).plus(BULK_DELETE_DELAY));
     }
 
     // ---- promises ----
 
     /** Whether it was acknowledged, and no redaction or policy has allowed to drop it. */
     boolean mustBeKept(ModelSpan span) {
-        noteExpiry(span.trace);
-        return span.state == State.STORED && span.trace.expirableSince.isEmpty();
+        return span.state == State.STORED && !mayHaveExpired(span);
     }
 
     boolean mustBeVisible(ModelSpan span) {
-        return mustBeKept(span) && !isMistaken;
+        return mustBeKept(span) && !mayHideAll();
     }
 
-    /** A block is hidden at once, but a rewrite without some traces waits for the delay. */
     boolean mustBeHidden(ModelSpan span) {
         return switch (span.state) {
             case UNSENT, HIDDEN, ERASED -> true;
-            case QUEUED, STORED, IN_DOUBT ->
-                    isOverdue(span, policy(span.trace.tenant).longest(), Duration.ZERO)
-                            || isOverdue(span, longestRetention(span), BULK_DELETE_DELAY);
+            case QUEUED -> false;
+            case STORED, IN_DOUBT ->
+                    isOlderThan(span, policy(span.trace.tenant).longest())
+                            || passes.haveRunWithRetention(PASSES_TO_HIDE, latestRemoval(span));
         };
     }
 
     /** Whether it must be in some object or file, because it has expired too recently. */
-    boolean mustBeStored(ModelSpan span, Duration deletionDelay) {
-        noteExpiry(span.trace);
+    boolean mustBeStored(ModelSpan span) {
         return span.state == State.STORED
-                && span.trace
-                        .expirableSince
-                        .map(since -> since.plus(deletionDelay).isAfter(clock.instant()))
-                        .orElse(true);
+                && (!mayHaveExpired(span)
+                        || span.expirableSince
+                                .orElseThrow()
+                                .plus(deletionDelay)
+                                .isAfter(clock.instant()));
     }
 
     boolean mustBeErased(ModelSpan span) {
-        if (span.state == State.UNSENT || span.state == State.ERASED) {
-            return true;
-        }
-        return isOverdue(span, longestRetention(span).plus(PASSES), BULK_DELETE_DELAY.plus(PASSES))
-                && !undeletable.test(span);
+        return switch (span.state) {
+            case UNSENT, ERASED -> true;
+            case QUEUED -> false;
+            case STORED, IN_DOUBT, HIDDEN ->
+                    passes.haveRunWithRetention(
+                                    PASSES_TO_ERASE, latestRemoval(span).plus(deletionDelay))
+                            && !undeletable.test(span);
+        };
     }
 }

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.function.Predicate;
 
@@ -43,6 +44,19 @@ record Policy(Duration blocks, List<Rule> rules) {
         List<Rule> more = new ArrayList<>(rules);
         RULES.stream().filter(rule -> !rules.contains(rule)).findFirst().ifPresent(more::add);
         return new Policy(blocks, List.copyOf(more));
+    }
+
+    /** This policy with another query in its rule for health checks; empty if it has none. */
+    Optional<Policy> withAnotherQuery() {
+        Rule health = RULES.getFirst();
+        Rule items =
+                new Rule(
+                        "{ name = \"GET /item\" }",
+                        s -> s.name.equals("GET /item"),
+                        health.retention);
+        List<Rule> changed =
+                rules.stream().map(rule -> rule.equals(health) ? items : rule).toList();
+        return Optional.of(new Policy(blocks, changed)).filter(_ -> rules.contains(health));
     }
 
     /** The retention of a trace with these spans. Log records do not count. */

@@ -175,6 +175,10 @@ final class ReceiverTopic {
         return overtaken.contains(span);
     }
 
+    boolean hasBacklog() {
+        return hasBacklog;
+    }
+
     /** Runs until the rate limits have let all records pass. */
     void awaitConsumed() {
         if (hasBacklog) {

@@ -9,11 +9,15 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.tempo.lifecycle.ModelSpan.State;
 import io.tempo.simulation.Client;
 import io.tempo.simulation.Client.Response;
+import io.tempo.simulation.SimulatedProcess;
 
+import java.io.File;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
@@ -28,13 +32,23 @@ final class RedactionEvents {
 
     private final Model model;
     private final List<Open> open = new ArrayList<>();
+    private final Set<String> hiding = new HashSet<>();
+    private Instant lastFinished = Instant.MIN;
+
+    /** Paused processes of which a finished redaction says that it has not reached them. */
+    private final Set<String> unreached = new HashSet<>();
 
     /**
      * A redaction that is not done yet.
      *
-     * @param matches the spans by which it selects their traces
+     * @param matches the spans by which it certainly selects their traces
      */
-    private record Open(String tenant, String id, List<ModelSpan> matches, boolean isById) {}
+    private record Open(
+            String tenant,
+            String id,
+            Predicate<ModelSpan> selects,
+            List<ModelSpan> matches,
+            boolean isById) {}
 
     RedactionEvents(Model model) {
         this.model = model;
@@ -43,12 +57,17 @@ final class RedactionEvents {
     // ---- events ----
 
     /** Mostly of recent traces, which are in the most places. */
-    void redactById() {
-        String tenant = prepare();
+    boolean redactById() {
+        return redactRecent(model.someTenant());
+    }
+
+    /** Returns whether the tenant had any trace. */
+    boolean redactRecent(String tenant) {
+        prepare();
         List<ModelSpan> stored =
                 model.oracle.spans(tenant).stream().filter(s -> s.state == State.STORED).toList();
         if (stored.isEmpty()) {
-            return;
+            return false;
         }
         List<ModelSpan> recent = stored.subList(Math.max(0, stored.size() - 30), stored.size());
         List<ModelTrace> traces =
@@ -61,6 +80,7 @@ final class RedactionEvents {
                 .distinct()
                 .forEach(trace -> request.withArrayProperty("traceIds").add(trace.id));
         submit(tenant, request, span -> traces.contains(span.trace));
+        return true;
     }
 
     void redactUser() {
@@ -81,8 +101,8 @@ final class RedactionEvents {
      */
     void clear() {
         model.topic.awaitConsumed();
-        awaitAll();
-        String tenant = prepare();
+        prepare();
+        String tenant = model.someTenant();
         // The Kafka receiver may store these before or after the redaction.
         model.oracle.spans(tenant).stream()
                 .filter(span -> span.state == State.QUEUED)
@@ -94,15 +114,22 @@ final class RedactionEvents {
                         .objectNode()
                         .put("query", isAll ? "{ }" : "{ name = \"GET /cart\" }")
                         .put("keepLaterSpans", true);
-        Open redaction =
-                submit(
-                        tenant,
-                        request,
-                        span -> isAll ? !span.isLogRecord : span.name.equals("GET /cart"));
-        await(() -> redaction.matches.stream().anyMatch(span -> span.state == State.HIDDEN));
+        Open redaction = submit(tenant, request, span -> isAll || span.name.equals("GET /cart"));
+        await(() -> hiding.contains(redaction.id));
         List<ModelSpan> later = new ArrayList<>(model.senders.newRequests(tenant, 2));
-        for (int i = 0; i < 2 && !redaction.matches.isEmpty(); i++) {
-            ModelTrace trace = model.pick(redaction.matches).trace;
+        List<ModelTrace> onlyByThis =
+                redaction.matches.stream()
+                        .map(span -> span.trace)
+                        .filter(
+                                trace ->
+                                        open.stream()
+                                                .noneMatch(
+                                                        other ->
+                                                                !other.id.equals(redaction.id)
+                                                                        && selects(other, trace)))
+                        .toList();
+        for (int i = 0; i < 2 && !onlyByThis.isEmpty(); i++) {
+            ModelTrace trace = model.pick(onlyByThis);
             ModelSpan span = model.traffic.laterCall(trace, model.now(), model.random);
             span.keptBy = redaction.id;
             later.add(span);
@@ -111,15 +138,18 @@ final class RedactionEvents {
     }
 
     private void redact(String query, Predicate<ModelSpan> matches) {
-        submit(prepare(), JsonNodeFactory.instance.objectNode().put("query", query), matches);
+        prepare();
+        submit(
+                model.someTenant(),
+                JsonNodeFactory.instance.objectNode().put("query", query),
+                matches);
         model.traffic.retireNames();
     }
 
     /** A redaction does not reach the spans that arrive after it, so there must be none. */
-    private String prepare() {
+    private void prepare() {
         model.senders.sendLateSpansBefore(Instant.MAX);
         model.tempo2.storeHeldBlocks();
-        return model.someTenant();
     }
 
     private Open submit(String tenant, ObjectNode request, Predicate<ModelSpan> selects) {
@@ -148,7 +178,13 @@ final class RedactionEvents {
                 span.state = span.state == State.STORED ? State.IN_DOUBT : span.state;
             }
         }
-        open.add(new Open(tenant, id, certain, isById));
+        open.add(new Open(tenant, id, selects, certain, isById));
+        model.coverage.addIf(
+                model.clocks.wasJustSetBack(), Mechanism.REDACTION_AFTER_CLOCK_WAS_SET_BACK);
+
+        model.coverage.addIf(
+                certain.stream().anyMatch(span -> span.isLogRecord),
+                Mechanism.REDACTED_LOG_RECORDS);
         return open.getLast();
     }
 
@@ -177,7 +213,14 @@ final class RedactionEvents {
                 case "done" -> {
                     reach(redaction, State.ERASED);
                     open.remove(redaction);
-                    model.coverage.add("finished redactions");
+                    lastFinished = model.now();
+                    for (SimulatedProcess process : model.deployment.processes()) {
+                        if (process.isPaused()
+                                && status.path("warning").asText().contains(process.name())) {
+                            unreached.add(process.name());
+                        }
+                    }
+                    model.coverage.add(Mechanism.FINISHED_REDACTIONS);
                     model.storage.checkErased();
                 }
                 default -> throw new AssertionError("failed redaction: " + status);
@@ -187,19 +230,45 @@ final class RedactionEvents {
 
     /** A query finds the rest of a trace only while the matching span has not expired. */
     private void reach(Open redaction, State state) {
+        hiding.add(redaction.id);
         for (ModelSpan match : redaction.matches) {
-            boolean whole =
-                    redaction.isById
-                            || (match.trace.expirableSince.isEmpty()
-                                    && model.oracle
-                                            .earliestExpiry(match.trace)
-                                            .isAfter(model.now()));
+            boolean whole = redaction.isById || !model.oracle.mayHaveExpired(match);
             for (ModelSpan span : whole ? match.trace.sentSpans() : List.of(match)) {
                 if (span.state != State.ERASED && !span.keptBy.equals(redaction.id)) {
                     span.state = state;
                 }
             }
         }
+    }
+
+    /** Whether an open redaction would also remove a trace that is sent again. */
+    boolean isRemoving(ModelTrace trace) {
+        return open.stream().anyMatch(redaction -> selects(redaction, trace));
+    }
+
+    private static boolean selects(Open redaction, ModelTrace trace) {
+        return redaction.tenant.equals(trace.tenant)
+                && trace.spans.stream().anyMatch(redaction.selects);
+    }
+
+    boolean areOpen() {
+        return !open.isEmpty();
+    }
+
+    boolean hasFinishedSince(Instant time) {
+        return lastFinished.isAfter(time);
+    }
+
+    /** Whether a file is on the disk of a paused process that a redaction has warned of. */
+    boolean hasNotReached(String path) {
+        return unreached.stream()
+                .anyMatch(name -> path.contains(File.separator + name + File.separator));
+    }
+
+    /** Checks that the processes that have resumed have deleted their copies too. */
+    void expectAllReached() {
+        unreached.clear();
+        model.storage.checkErased();
     }
 
     /** Runs until all redactions are done. */

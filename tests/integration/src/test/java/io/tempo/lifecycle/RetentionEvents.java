@@ -1,7 +1,8 @@
 package io.tempo.lifecycle;
 
+import com.google.common.collect.Comparators;
+
 import io.tempo.lifecycle.ModelSpan.State;
-import io.tempo.simulation.Machine;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -13,10 +14,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 
-/** Time that passes, and policies and clocks that change. */
+/** Time that passes, and policies that change. */
 final class RetentionEvents {
 
     private static final int WEEKS = 6;
+    private static final Duration STEP = Duration.ofMinutes(10);
 
     /** The tenant indexes, the scheduler's state and the block-builders' checkpoints. */
     private static final int MAX_OBJECTS_WITHOUT_SPANS = 40;
@@ -35,12 +37,51 @@ final class RetentionEvents {
         model.pass(Duration.ofHours(model.random.nextInt(20, 60)));
     }
 
+    /** Looks at the next span to expire just before its earliest time, and after its latest. */
+    void passNextExpiry() {
+        String tenant = Model.TENANTS.getFirst();
+        Optional<Instant> next =
+                model.oracle.spans(tenant).stream()
+                        .filter(model.oracle::mustBeKept)
+                        .map(model.oracle::earliestExpiry)
+                        .min(Instant::compareTo);
+        model.hasEffect = next.isPresent();
+        if (next.isEmpty()) {
+            return;
+        }
+        // Two long ticks are left for the time that a pass takes to flush and to round up.
+        Duration far =
+                Duration.between(model.now(), next.get()).minus(Model.LONG_TICK.multipliedBy(2));
+        model.pass(Comparators.max(far, Duration.ZERO));
+        Instant end = next.get().plus(Oracle.WINDOW).plus(Duration.ofHours(2));
+        while (model.now().isBefore(end)) {
+            model.tick(STEP);
+            if (Duration.between(next.get(), model.now()).abs().compareTo(STEP) < 0) {
+                model.query(tenant, false);
+            }
+        }
+        model.query(tenant, false).checkSome(1);
+    }
+
     /** Expired blocks that the new policy keeps must return, if their files exist. */
     void changePolicy() {
         String tenant = model.someTenant();
         Policy before = model.oracle.policy(tenant);
         Policy policy =
                 model.random.nextBoolean() ? before.withAnotherRule() : Policy.random(model.random);
+        setPolicy(tenant, policy);
+    }
+
+    /** A rule gets another query, which also applies to the blocks that were rewritten before. */
+    void changeQueryOfRule() {
+        String tenant = Model.TENANTS.getFirst();
+        Optional<Policy> changed = model.oracle.policy(tenant).withAnotherQuery();
+        model.hasEffect = changed.isPresent();
+        changed.ifPresent(policy -> setPolicy(tenant, policy));
+    }
+
+    private void setPolicy(String tenant, Policy policy) {
+        Policy before = model.oracle.policy(tenant);
         model.simulation.note("the policy of " + tenant + " is " + policy);
         model.senders.sendLateSpansBefore(Instant.MAX);
         model.writeOverrides(Map.of(tenant, policy));
@@ -52,7 +93,8 @@ final class RetentionEvents {
         List<ModelTrace> restorable = restorable(tenant);
         if (!restorable.isEmpty()) {
             model.runFor(Duration.ofMinutes(15));
-            restorable.forEach(trace -> trace.expirableSince = Optional.empty());
+            restorable.forEach(
+                    trace -> trace.spans.forEach(span -> span.expirableSince = Optional.empty()));
         }
     }
 
@@ -67,9 +109,11 @@ final class RetentionEvents {
                                     span ->
                                             StorageChecks.blocks(holders, span).stream()
                                                     .anyMatch(expired::contains));
-            if (trace.expirableSince.isPresent()
-                    && allExpired
-                    && model.oracle.earliestExpiry(trace).isAfter(model.now().plusSeconds(3600))) {
+            Instant soon = model.now().plusSeconds(3600);
+            if (allExpired
+                    && trace.sentSpans().stream().anyMatch(model.oracle::mayHaveExpired)
+                    && trace.sentSpans().stream()
+                            .allMatch(span -> model.oracle.isKeptUntil(span, soon))) {
                 restorable.add(trace);
             }
         }
@@ -90,46 +134,14 @@ final class RetentionEvents {
         model.pass(Duration.ofHours(model.random.nextInt(2, 12)));
         QueryChecks checks = model.query(tenant, false);
         for (ModelSpan span : model.oracle.spans(tenant)) {
-            if (checks.isVisible(span)
-                    && span.latestArrival.isBefore(model.now().minusSeconds(4 * 3600))) {
+            if (checks.isVisible(span) && model.oracle.isOlderThan(span, Duration.ofMinutes(3))) {
                 throw new AssertionError("not hidden by a short retention: " + span);
             }
         }
         model.writeOverrides(Map.of());
-        endMistake();
-    }
-
-    /** The scheduler's clock is weeks ahead, and is corrected within the deletion delay. */
-    void setClockAhead() {
-        model.pass(Duration.ofHours(2));
-        Machine machine = model.deployment.processes("backend-scheduler").getFirst().machine();
-        model.oracle.isMistaken = true;
-        Duration error = Duration.ofDays(model.random.nextInt(5, 40));
-        machine.setClockError(error);
-        if (model.deployment.processes("distributor").getFirst().machine() == machine) {
-            // The Kafka receiver may store these now, in a block that ends that much later.
-            model.oracle
-                    .spans()
-                    .filter(span -> span.state == State.QUEUED)
-                    .forEach(span -> span.addClockError(error));
-        }
-        if (model.random.nextBoolean()) {
-            model.faults.restart(machine.name());
-        }
-        for (int ticks = model.random.nextInt(1, 6); ticks > 0; ticks--) {
-            model.tick(Model.LONG_TICK);
-        }
-        machine.setClockError(Duration.ZERO);
-        // Retention distrusts a clock for an hour after it has jumped.
-        model.run(1);
-        model.tick(Model.LONG_TICK);
-        endMistake();
-    }
-
-    private void endMistake() {
         model.runFor(Duration.ofMinutes(15));
         model.oracle.isMistaken = false;
-        model.oracle.disturb();
+        model.oracle.setPolicy(tenant, model.oracle.policy(tenant));
         model.query(Model.TENANTS.getFirst(), false).checkSome(3);
     }
 
@@ -172,7 +184,15 @@ final class RetentionEvents {
     }
 
     private List<String> leftovers() {
-        return objects().stream().filter(key -> key.split("/", -1).length > 2).toList();
+        return objects().stream()
+                .filter(key -> key.split("/", -1).length > 2)
+                .filter(key -> !isOfRunningReplica(key))
+                .toList();
+    }
+
+    /** A replica keeps its member object and the last object of its log, which has no spans. */
+    private static boolean isOfRunningReplica(String key) {
+        return key.startsWith("@peers/");
     }
 
     /** Without the lists of deleted blocks, of which each tenant keeps one a day for 90 days. */

@@ -114,11 +114,16 @@ record Scenario(Mode mode, long seed, List<Step> steps) {
                     begun++;
                     model.simulation.note("EVENT " + step.event);
                     model.random = new Random(new Random(seed * 1000 + step.seed).nextLong());
+                    model.hasEffect = true;
                     step.event.apply(model);
+                    if (model.hasEffect) {
+                        coverage.add(step.event);
+                    }
                 }
             } catch (AssertionError | RuntimeException e) {
                 failure = Optional.of(e);
             }
+            coverage.lookAtLog(model.simulation.log());
             return new Outcome(
                     failure,
                     begun,
@@ -138,8 +143,9 @@ record Scenario(Mode mode, long seed, List<Step> steps) {
                                         + (key.endsWith(".json")
                                                 ? " " + new String(model.read(key), UTF_8)
                                                 : ""))
-                // The scheduler's state names the temporary folder, which differs between runs.
+                // The temporary folder and the ports differ between runs.
                 .map(line -> line.replaceAll("simulation-[0-9]+", "simulation"))
+                .map(line -> line.replaceAll("127.0.0.1:[0-9]+", "127.0.0.1"))
                 .toList();
     }
 

@@ -3,12 +3,14 @@ package io.tempo.lifecycle;
 import io.tempo.lifecycle.ModelSpan.State;
 import io.tempo.simulation.Client;
 import io.tempo.simulation.Client.Response;
+import io.tempo.simulation.SimulatedProcess;
 
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.Random;
 import java.util.function.Predicate;
 
@@ -27,7 +29,21 @@ final class Senders {
     private final List<ModelSpan> late = new ArrayList<>();
     private final List<Request> recent = new ArrayList<>();
 
-    private record Request(List<ModelSpan> spans, Instant sent) {}
+    /** The requests whose last attempt was refused, with their first attempt. */
+    private final Map<List<ModelSpan>, Request> refused = new HashMap<>();
+
+    private Instant lastClockJump = Instant.MIN;
+    private boolean ownersMayStall;
+    private int stalls;
+
+    /**
+     * The first attempt of a request.
+     *
+     * @param owners see {@link #owners}
+     * @param processes those that were running
+     */
+    private record Request(
+            List<ModelSpan> spans, Instant sent, String owners, List<SimulatedProcess> processes) {}
 
     Senders(Model model) {
         this.model = model;
@@ -118,13 +134,32 @@ final class Senders {
 
     /** Sends a request again, as a client does that has missed the response. */
     void retry() {
+        model.deployment.awaitReady(model.random);
         recent.removeIf(request -> request.sent.plus(RETRY_WITHIN).isBefore(model.now()));
-        // The manual leaves open whether a retry brings back a trace that was just redacted.
-        recent.removeIf(request -> request.spans.stream().anyMatch(s -> s.state != State.STORED));
-        if (!recent.isEmpty()) {
-            // A retry that is refused could come too late the next time.
-            post(model.pick(recent).spans);
+        // A new process can only tell the age of a request from the wall clock.
+        recent.removeIf(request -> hasRestarted(request) && !request.sent.isAfter(lastClockJump));
+        // An owner that does not recognize such a retry stores the redacted spans again.
+        recent.removeIf(request -> isRedacted(request) && !isRecognized(request));
+        model.hasEffect = !recent.isEmpty();
+        if (recent.isEmpty()) {
+            return;
         }
+        Request request = model.pick(recent);
+        model.coverage.addIf(hasRestarted(request), Mechanism.RETRY_AFTER_RESTART);
+        model.coverage.addIf(isRedacted(request), Mechanism.RETRY_OF_REDACTED_SPANS);
+        model.coverage.addIf(
+                !isRedacted(request) && model.redactions.hasFinishedSince(request.sent),
+                Mechanism.RETRY_AFTER_REDACTION);
+        // A retry that is refused could come too late the next time.
+        attempt(request);
+    }
+
+    private boolean hasRestarted(Request request) {
+        return !request.processes.equals(model.deployment.processes());
+    }
+
+    private static boolean isRedacted(Request request) {
+        return request.spans.stream().anyMatch(span -> span.state != State.STORED);
     }
 
     /** Sends a trace again whose redaction is done, so that it returns. */
@@ -133,13 +168,14 @@ final class Senders {
                 model.oracle.traces(model.someTenant()).stream()
                         .filter(t -> t.spans.stream().allMatch(s -> s.state == State.ERASED))
                         .filter(t -> t.root().start.isAfter(model.now().minus(Policy.LONGEST)))
+                        .filter(t -> !model.redactions.isRemoving(t))
                         .toList();
+        model.hasEffect = !erased.isEmpty();
         if (!erased.isEmpty()) {
             ModelTrace trace = model.pick(erased);
-            model.redactions.awaitAll();
             // Until then, the same bytes would be a retry.
             model.runFor(Duration.ofMinutes(7));
-            trace.expirableSince = Optional.empty();
+
             send(trace.spans.stream().filter(span -> !span.isLogRecord).toList());
         }
     }
@@ -191,20 +227,76 @@ final class Senders {
         recent.clear();
     }
 
+    void clockHasJumped() {
+        lastClockJump = model.now();
+    }
+
+    /** Runs a fault during which a replica may store spans, and still fail to confirm them. */
+    void whileOwnersStall(Runnable fault) {
+        ownersMayStall = model.deployment.mode().hasReplicas();
+        stalls++;
+        fault.run();
+        stalls++;
+        ownersMayStall = false;
+    }
+
+    /**
+     * Changes whenever {@code docs/peers.md} allows a retry to count twice: "if their owner stalls,
+     * is down or changes between two attempts, or restarts with {@code log: bucket}".
+     */
+    private String owners() {
+        List<String> names =
+                model.deployment.processes().stream().map(SimulatedProcess::name).sorted().toList();
+        return switch (model.deployment.mode()) {
+            case MONOLITHIC, FOLDER, MICROSERVICES -> "";
+            case REPLICAS -> stalls + " " + names;
+            case BUCKET_LOG -> stalls + " " + names + model.keys("@peers/members/");
+        };
+    }
+
+    private boolean isRecognized(Request request) {
+        return !ownersMayStall && request.owners.equals(owners());
+    }
+
     /** Sends spans, or log records, of one tenant until they are acknowledged. */
     void send(List<ModelSpan> spans) {
-        if (spans.isEmpty()) {
-            return;
-        }
-        Request request = new Request(spans, model.now());
-        for (int attempt = 1; !post(spans).isOk(); attempt++) {
+        for (int attempt = 1; !spans.isEmpty() && !sendOnce(spans); attempt++) {
             if (attempt == MAX_ATTEMPTS) {
                 throw new AssertionError("refused: " + post(spans));
             }
             model.tick(Duration.ofSeconds(1));
         }
-        spans.forEach(span -> span.arrives(State.STORED, model.now()));
-        recent.add(request);
+    }
+
+    /** Returns whether the spans were acknowledged. If not, the caller must send them again. */
+    boolean sendOnce(List<ModelSpan> spans) {
+        Request request = refused.remove(spans);
+        if (request == null) {
+            request = new Request(spans, model.now(), owners(), model.deployment.processes());
+            spans.forEach(span -> span.arrives(State.IN_DOUBT, model.now()));
+        }
+        boolean isOk = attempt(request);
+        for (ModelSpan span : spans) {
+            span.latestArrival = model.now();
+            span.state = isOk ? State.STORED : State.IN_DOUBT;
+        }
+        if (isOk) {
+            recent.add(request);
+        } else {
+            refused.put(spans, request);
+            model.coverage.add(Mechanism.REFUSED_REQUESTS);
+        }
+        return isOk;
+    }
+
+    private boolean attempt(Request request) {
+        if (!isRecognized(request)) {
+            for (ModelSpan span : request.spans) {
+                span.repeats++;
+                span.latestArrival = model.now();
+            }
+        }
+        return post(request.spans).isOk();
     }
 
     private Response post(List<ModelSpan> spans) {

@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Compares the objects of the bucket and the files of running processes with the oracle. */
 final class StorageChecks {
@@ -30,10 +32,8 @@ final class StorageChecks {
         Map<String, byte[]> files = new HashMap<>();
         model.keys("").forEach(key -> files.put(key, model.read(key)));
         for (SimulatedProcess process : model.deployment.processes()) {
-            if (model.isStalled(process)) {
-                continue;
-            }
             process.machine()
+                    .disk()
                     .snapshot()
                     .files()
                     .forEach((path, content) -> files.put(path.toString(), content));
@@ -45,7 +45,10 @@ final class StorageChecks {
     void checkErased() {
         Map<String, SortedSet<String>> holders = holders();
         for (ModelSpan span : model.oracle.spans().toList()) {
-            if (holders.containsKey(span.value) && model.oracle.mustBeErased(span)) {
+            if (holders.containsKey(span.value)
+                    && model.oracle.mustBeErased(span)
+                    && !holders.get(span.value).stream()
+                            .allMatch(model.redactions::hasNotReached)) {
                 throw new AssertionError(
                         "not erased: %s is in %s".formatted(span, holders.get(span.value)));
             }
@@ -54,10 +57,10 @@ final class StorageChecks {
         // The search would pass whatever an index kept, if it could not read that format.
         for (SortedSet<String> files : holders.values()) {
             if (files.stream().anyMatch(file -> file.endsWith("/spans.idx"))) {
-                model.coverage.add("values in block indexes");
+                model.coverage.add(Mechanism.VALUES_IN_BLOCK_INDEXES);
             }
             if (files.stream().anyMatch(file -> file.startsWith("@index/"))) {
-                model.coverage.add("values in day files");
+                model.coverage.add(Mechanism.VALUES_IN_DAY_FILES);
             }
         }
     }
@@ -65,14 +68,21 @@ final class StorageChecks {
     /** A block expires with its last span, so a long one keeps its first spans too long. */
     private void checkBlockLengths(Map<String, SortedSet<String>> holders) {
         Map<String, ModelSpan> firstOfBlock = new HashMap<>();
+        WrongClocks clocks = model.oracle.wrongClocks;
         for (ModelSpan span :
-                model.oracle.spans().sorted(Comparator.comparing(s -> s.latestArrival)).toList()) {
+                model.oracle
+                        .spans()
+                        .filter(s -> holders.containsKey(s.value))
+                        .sorted(Comparator.comparing(clocks::latestDate))
+                        .toList()) {
             if (span.state == ModelSpan.State.QUEUED) {
                 continue; // it is not known yet when the Kafka receiver has stored it
             }
             for (String block : blocks(holders, span)) {
                 ModelSpan first = firstOfBlock.computeIfAbsent(block, _ -> span);
-                if (first.latestArrival.plus(LONGEST_BLOCK).isBefore(span.earliestArrival)) {
+                if (clocks.latestDate(first)
+                        .plus(LONGEST_BLOCK)
+                        .isBefore(clocks.earliestDate(span))) {
                     throw new AssertionError(
                             "merged across windows: %s has %s and %s"
                                     .formatted(block, first, span));
@@ -85,10 +95,10 @@ final class StorageChecks {
      * Checks that nothing is deleted early, which also shows that the search for values finds them.
      * All spans must have reached the bucket.
      */
-    void checkStored(Duration deletionDelay) {
+    void checkStored() {
         Map<String, SortedSet<String>> holders = holders();
         for (ModelSpan span : model.oracle.spans().toList()) {
-            if (model.oracle.mustBeStored(span, deletionDelay) && blocks(holders, span).isEmpty()) {
+            if (model.oracle.mustBeStored(span) && blocks(holders, span).isEmpty()) {
                 throw new AssertionError("deleted: %s is in no block".formatted(span));
             }
         }
@@ -96,15 +106,24 @@ final class StorageChecks {
 
     /** Whether each span that must be kept is in a published block. */
     boolean areAllStored() {
-        Map<String, SortedSet<String>> holders = holders();
-        Set<String> keys = new HashSet<>(model.keys(""));
         return model.oracle
                 .spans()
-                .filter(span -> model.oracle.mustBeVisible(span))
-                .allMatch(
-                        span ->
-                                blocks(holders, span).stream()
-                                        .anyMatch(block -> keys.contains(block + "meta.json")));
+                .filter(model.oracle::mustBeKept)
+                .allMatch(isInBlock(holders(), "meta.json", "expired.json"));
+    }
+
+    Predicate<ModelSpan> isInLiveBlock(Map<String, SortedSet<String>> holders) {
+        return isInBlock(holders, "meta.json");
+    }
+
+    /** Tests whether a span is in a block that has one of these files. */
+    private Predicate<ModelSpan> isInBlock(
+            Map<String, SortedSet<String>> holders, String... files) {
+        Set<String> keys = new HashSet<>(model.keys(""));
+        return span ->
+                blocks(holders, span).stream()
+                        .anyMatch(
+                                block -> Stream.of(files).anyMatch(f -> keys.contains(block + f)));
     }
 
     /** The folders in the bucket whose Parquet file has a span. */

@@ -127,7 +127,7 @@ final class Tempo2Blocks {
             }
         }
         if (!blocks.isEmpty()) {
-            model.oracle.disturb();
+            model.oracle.hinderUntil(model.now());
             model.run(7);
             added.forEach(span -> span.state = State.STORED);
         }
@@ -150,9 +150,9 @@ final class Tempo2Blocks {
                     if (block.isOfGenerator) {
                         meta.put("replicationFactor", 1);
                     }
-                    model.simulation.objects().put(object.key(), JSON.writeValueAsBytes(meta));
+                    model.deployment.storage().write(object.key(), JSON.writeValueAsBytes(meta));
                 } else if (!object.key().endsWith(".json")) {
-                    model.simulation.objects().put(object.key(), content);
+                    model.deployment.storage().write(object.key(), content);
                 }
             }
         } catch (IOException e) {

@@ -13,6 +13,7 @@ import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
 import java.net.URLEncoder;
+import java.time.Instant;
 import java.util.Objects;
 import java.util.StringJoiner;
 
@@ -61,6 +62,11 @@ public final class Client {
         this.process = process;
         this.port = port;
         this.tenant = tenant;
+    }
+
+    /** The time on the server's wall clock. */
+    public Instant serverTime() {
+        return process.machine().clock().instant();
     }
 
     public Client asTenant(String other) {

@@ -12,7 +12,7 @@ final class Coroutine extends Thread implements Task {
     /**
      * Real time. A step takes this long only if it is blocked on something that is not simulated.
      */
-    private static final Duration HANG = Duration.ofMinutes(3);
+    static final Duration HANG = Duration.ofMinutes(3);
 
     private static final int MAX_STEPS_TO_FINISH = 10_000;
 
@@ -39,7 +39,10 @@ final class Coroutine extends Thread implements Task {
     }
 
     static Coroutine current() {
-        return (Coroutine) Thread.currentThread();
+        if (Thread.currentThread() instanceof Coroutine thread) {
+            return thread;
+        }
+        throw Simulation.active().escaped("waits");
     }
 
     @Override

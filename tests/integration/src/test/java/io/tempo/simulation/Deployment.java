@@ -22,14 +22,25 @@ import java.util.stream.Stream;
 
 /**
  * The processes of one deployment mode in a {@link Simulation}, with multitenancy. Each is named by
- * its target and a number, as in {@code live-store-1}; in monolithic mode there is only {@code
- * all-0}.
+ * its target and a number, as in {@code live-store-1}; in monolithic mode they are {@code all-0}
+ * and, with replicas, {@code all-1}.
  */
 public final class Deployment {
 
     public enum Mode {
+        /** One process with a bucket. */
         MONOLITHIC,
-        MICROSERVICES
+        /** One process with a local folder as the store. */
+        FOLDER,
+        /** Two replicas with {@code peers.log: local}. */
+        REPLICAS,
+        /** Two replicas with {@code peers.log: bucket}. */
+        BUCKET_LOG,
+        MICROSERVICES;
+
+        public boolean hasReplicas() {
+            return this == REPLICAS || this == BUCKET_LOG;
+        }
     }
 
     /** The topic between distributors and the other components. */
@@ -51,11 +62,11 @@ public final class Deployment {
             Map.of("backend-scheduler", "backend-worker", "query-frontend", "querier");
 
     /**
-     * A live-store announces its port before it listens. Each start takes another one, since gRPC
-     * waits in real time before it connects again to an address that has failed.
+     * A live-store announces its port before it listens, and no other test may answer on that of a
+     * replica that has ended. Each start takes another one, since gRPC waits in real time before it
+     * connects again to an address that has failed.
      */
-    private static final List<Integer> LIVE_STORE_PORTS =
-            Stream.generate(FixedPorts::next).limit(90).toList();
+    private static final List<Integer> PORTS = Stream.generate(FixedPorts::next).limit(90).toList();
 
     private static final int MAX_SECONDS_UNTIL_READY = 600;
 
@@ -65,9 +76,10 @@ public final class Deployment {
     private final Mode mode;
     private final Map<String, Object> settings;
     private final Path overrides;
+    private final Storage storage;
     private final Map<String, SimulatedProcess> running = new LinkedHashMap<>();
     private final List<SimulatedProcess> unready = new ArrayList<>();
-    private int liveStoreStarts;
+    private int usedPorts;
 
     /**
      * Starts all processes.
@@ -85,11 +97,26 @@ public final class Deployment {
         this.settings = settings;
         this.overrides = simulation.folder().resolve("overrides.yaml");
         setOverrides(overrides);
-        (mode == Mode.MONOLITHIC ? List.of("all-0") : COMPONENTS).forEach(this::start);
+        this.storage =
+                mode == Mode.FOLDER
+                        ? simulation.newVolume(simulation.machine("all-0"))
+                        : new BucketStorage(simulation.objects());
+        List<String> names =
+                switch (mode) {
+                    case MONOLITHIC, FOLDER -> List.of("all-0");
+                    case REPLICAS, BUCKET_LOG -> List.of("all-0", "all-1");
+                    case MICROSERVICES -> COMPONENTS;
+                };
+        names.forEach(this::start);
     }
 
     public Mode mode() {
         return mode;
+    }
+
+    /** The bucket, or the {@link Volume} in the mode {@link Mode#FOLDER}. */
+    public Storage storage() {
+        return storage;
     }
 
     /** Writes the runtime overrides file, which each process reloads within ten seconds. */
@@ -110,7 +137,9 @@ public final class Deployment {
     /** The running processes that contain a component, such as {@code live-store}. */
     public List<SimulatedProcess> processes(String target) {
         return processes().stream()
-                .filter(process -> mode == Mode.MONOLITHIC || target(process.name()).equals(target))
+                .filter(
+                        process ->
+                                mode != Mode.MICROSERVICES || target(process.name()).equals(target))
                 .toList();
     }
 
@@ -158,9 +187,13 @@ public final class Deployment {
 
     /**
      * Lets seconds pass until new processes are ready, and acknowledged spans can be queried. In
-     * monolithic mode, no time passes unless the process is new.
+     * monolithic mode without replicas, no time passes unless the process is new.
      */
     public void awaitReady(Random order) {
+        if (mode.hasReplicas()) {
+            // Without a recent heartbeat, all results would be marked.
+            passASecond(order);
+        }
         if (mode == Mode.MICROSERVICES) {
             // The live-stores learn the end of the log in one second, and read it in the next.
             passASecond(order);
@@ -195,9 +228,18 @@ public final class Deployment {
         return new Client(simulation, process, process.server().httpPort());
     }
 
-    /** A client of the query-frontend's HTTP API. */
+    /** A client of the HTTP API of the query-frontend, or of a replica that is not paused. */
     public Client queryApi() {
-        return client(processes("query-frontend").getFirst());
+        return client(
+                processes("query-frontend").stream()
+                        .filter(p -> !p.isPaused())
+                        .findFirst()
+                        .orElseThrow());
+    }
+
+    /** A client of the HTTP API of each query-frontend or replica. */
+    public List<Client> queryApis() {
+        return processes("query-frontend").stream().map(this::client).toList();
     }
 
     /** A client of a random distributor's OTLP/HTTP receiver. */
@@ -211,6 +253,7 @@ public final class Deployment {
 
     private String configuration(Machine machine) {
         String name = machine.name();
+        Path disk = machine.disk().root();
         Map<String, Object> keys = new LinkedHashMap<>();
         keys.put("target", target(name));
         keys.put("multitenancy_enabled", true);
@@ -219,8 +262,8 @@ public final class Deployment {
         keys.put("server.grpc_listen_address", "127.0.0.1");
         keys.put("server.grpc_listen_port", 0);
         keys.put("distributor.receivers.otlp.protocols.http.endpoint", "127.0.0.1:0");
-        keys.put("live_store.wal.path", machine.disk().resolve("wal").toString());
-        keys.put("live_store.shutdown_marker_dir", machine.disk().resolve("marker").toString());
+        keys.put("live_store.wal.path", disk.resolve("wal").toString());
+        keys.put("live_store.shutdown_marker_dir", disk.resolve("marker").toString());
         keys.put("overrides.per_tenant_override_config", overrides.toString());
         // The product opens the simulated bucket in place of this one.
         keys.put("storage.trace.backend", "s3");
@@ -228,7 +271,17 @@ public final class Deployment {
         keys.put("storage.trace.s3.endpoint", "127.0.0.1:1");
         keys.put("storage.trace.s3.access_key", "simulated");
         keys.put("storage.trace.s3.secret_key", "simulated");
-        keys.put("storage.trace.local.path", machine.disk().resolve("blocks").toString());
+        keys.put("storage.trace.local.path", disk.resolve("blocks").toString());
+        if (storage instanceof Volume volume) {
+            keys.keySet().removeIf(key -> key.startsWith("storage.trace.s3."));
+            keys.put("storage.trace.backend", "local");
+            keys.put("storage.trace.local.path", volume.mountPoint().toString());
+        }
+        if (mode.hasReplicas()) {
+            keys.put("peers.enabled", true);
+            keys.put("peers.log", mode == Mode.BUCKET_LOG ? "bucket" : "local");
+            keys.put("server.grpc_listen_port", nextPort());
+        }
         if (mode == Mode.MICROSERVICES) {
             addMicroservicesKeys(name, keys);
         }
@@ -259,8 +312,7 @@ public final class Deployment {
         keys.put("ingest.kafka.auto_create_topic_default_partitions", 4);
         switch (target(name)) {
             case "live-store" -> {
-                int port = LIVE_STORE_PORTS.get(liveStoreStarts++ % LIVE_STORE_PORTS.size());
-                keys.put("server.grpc_listen_port", port);
+                keys.put("server.grpc_listen_port", nextPort());
                 keys.put("live_store.ring.instance_addr", "127.0.0.1");
             }
             case "querier" ->
@@ -273,6 +325,10 @@ public final class Deployment {
                             grpcAddress(sibling(name, "backend-scheduler")));
             default -> {}
         }
+    }
+
+    private int nextPort() {
+        return PORTS.get(usedPorts++ % PORTS.size());
     }
 
     private String grpcAddress(String name) {

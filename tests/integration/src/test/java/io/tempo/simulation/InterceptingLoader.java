@@ -24,17 +24,26 @@ import java.lang.invoke.MethodType;
 import java.lang.reflect.Member;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /** Loads its own copy of the project's classes, with the calls redirected as {@link Intercepts}. */
 public class InterceptingLoader extends ClassLoader {
 
     private static final List<Class<?>> INTERCEPTORS =
-            List.of(MachineInterceptors.class, ThreadInterceptors.class, IoInterceptors.class);
+            List.of(
+                    MachineInterceptors.class,
+                    ThreadInterceptors.class,
+                    IoInterceptors.class,
+                    ReplicaInterceptors.class);
 
     /** These classes call the real methods. */
     private static final List<String> UNCHANGED =
@@ -56,6 +65,14 @@ public class InterceptingLoader extends ClassLoader {
             ClassFile.of(
                     ClassFile.ClassHierarchyResolverOption.of(
                             ClassHierarchyResolver.ofResourceParsing(getParent()).cached()));
+
+    /** Each redirect with the classes in which it has matched a call. */
+    private final Set<Match> matches = ConcurrentHashMap.newKeySet();
+
+    /** Calls in a class that a redirect names, which only differ from it in their parameters. */
+    private final Set<String> otherOverloads = ConcurrentHashMap.newKeySet();
+
+    private record Match(Redirect redirect, String caller) {}
 
     private record Redirect(List<String> callers, DirectMethodHandleDesc target) {
 
@@ -98,7 +115,7 @@ public class InterceptingLoader extends ClassLoader {
                         MethodType.methodType(method.getReturnType(), method.getParameterTypes())
                                 .describeConstable()
                                 .orElseThrow());
-        // The names are checked, so that a rename in the product cannot silently end a redirect.
+        // A rename in the product fails here at once. RedirectsTest also checks the calls.
         for (String caller : intercepts.in()) {
             getParent().loadClass(caller);
         }
@@ -134,17 +151,20 @@ public class InterceptingLoader extends ClassLoader {
 
     @Override
     protected Class<?> findClass(String name) throws ClassNotFoundException {
-        try (InputStream in = getParent().getResourceAsStream(name.replace('.', '/') + ".class")) {
-            if (in == null) {
-                throw new ClassNotFoundException(name);
-            }
-            byte[] bytes = in.readAllBytes();
+        try {
+            byte[] bytes = classFile(name).orElseThrow(() -> new ClassNotFoundException(name));
             if (UNCHANGED.stream().noneMatch(name::startsWith)) {
-                bytes = transform(redirected(name.replaceFirst("\\$.*", ""), bytes));
+                bytes = transform(redirected(name, bytes));
             }
             return defineClass(name, bytes, 0, bytes.length);
         } catch (IOException e) {
             throw new ClassNotFoundException(name, e);
+        }
+    }
+
+    private Optional<byte[]> classFile(String name) throws IOException {
+        try (InputStream in = getParent().getResourceAsStream(name.replace('.', '/') + ".class")) {
+            return in == null ? Optional.empty() : Optional.of(in.readAllBytes());
         }
     }
 
@@ -153,7 +173,8 @@ public class InterceptingLoader extends ClassLoader {
         return classFile;
     }
 
-    private byte[] redirected(String caller, byte[] bytes) {
+    private byte[] redirected(String name, byte[] bytes) {
+        String caller = name.replaceFirst("\\$.*", "");
         ClassModel model = files.parse(bytes);
         for (PoolEntry entry : model.constantPool()) {
             if (entry instanceof MemberRefEntry member
@@ -216,8 +237,45 @@ public class InterceptingLoader extends ClassLoader {
 
     private Optional<Redirect> find(
             String caller, String key, List<ClassDesc> parameters, boolean hasReceiver) {
-        return redirects.getOrDefault(key, List.of()).stream()
-                .filter(redirect -> redirect.applies(caller, parameters, hasReceiver))
-                .findFirst();
+        List<Redirect> candidates = redirects.getOrDefault(key, List.of());
+        List<Redirect> found =
+                candidates.stream()
+                        .filter(redirect -> redirect.applies(caller, parameters, hasReceiver))
+                        .toList();
+        found.forEach(redirect -> matches.add(new Match(redirect, caller)));
+        if (found.isEmpty() && candidates.stream().anyMatch(r -> r.callers.contains(caller))) {
+            otherOverloads.add(
+                    "%s calls %s%s, which is not redirected"
+                            .formatted(
+                                    caller,
+                                    key,
+                                    parameters.stream().map(ClassDesc::displayName).toList()));
+        }
+        return found.stream().findFirst();
+    }
+
+    /**
+     * Describes the redirects that match no call, and the calls that evade a redirect.
+     *
+     * @param classes the binary names of all classes of the product
+     */
+    SortedSet<String> ineffectiveRedirects(Collection<String> classes) throws IOException {
+        for (String name : classes) {
+            redirected(name, classFile(name).orElseThrow());
+        }
+        SortedSet<String> problems = new TreeSet<>(otherOverloads);
+        for (Redirect redirect : redirects.values().stream().flatMap(List::stream).toList()) {
+            String name =
+                    redirect.target.owner().displayName() + "." + redirect.target.methodName();
+            if (matches.stream().noneMatch(match -> match.redirect.equals(redirect))) {
+                problems.add(name + " matches no call");
+            }
+            for (String caller : redirect.callers) {
+                if (!matches.contains(new Match(redirect, caller))) {
+                    problems.add(name + " matches no call in " + caller);
+                }
+            }
+        }
+        return problems;
     }
 }

@@ -3,8 +3,10 @@ package io.tempo.simulation;
 import com.linecorp.armeria.server.ServerBuilder;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.config.StorageBackend;
 import io.tempo.core.config.StoreConfig;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
+import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.ObjectStore;
 
 import org.apache.kafka.clients.admin.Admin;
@@ -14,6 +16,10 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.producer.Producer;
 import org.slf4j.Logger;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -76,8 +82,27 @@ public final class IoInterceptors {
     }
 
     @Intercepts("io.tempo.app.process.ObjectStores")
-    public static ObjectStore open(StoreConfig config, MeterRegistry metrics) {
-        return Simulation.active().current().bucket();
+    public static ObjectStore open(
+            StoreConfig config, LocalObjectStore.Guard guard, MeterRegistry metrics) {
+        Simulation simulation = Simulation.active();
+        try {
+            return simulation
+                    .current()
+                    .withFaults(
+                            config.kind() == StorageBackend.LOCAL
+                                    ? new LocalObjectStore(config.local().path(), guard)
+                                    : simulation.objects());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** A file that was written during this step has not been stamped yet. */
+    @Intercepts(
+            value = "java.nio.file.attribute.BasicFileAttributes",
+            in = "io.tempo.core.storage.LocalObjectStore")
+    public static FileTime lastModifiedTime(BasicFileAttributes file) {
+        return Disk.simulated(file.lastModifiedTime(), Simulation.active().currentClock());
     }
 
     @Intercepts("org.slf4j.LoggerFactory")

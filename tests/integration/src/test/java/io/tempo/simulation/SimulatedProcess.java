@@ -23,10 +23,13 @@ public final class SimulatedProcess {
     /** Above the process IDs of Linux, so that the product finds no such process running. */
     private static final long FIRST_PID = 10_000_000;
 
+    private static final Set<String> WRITES = Set.of("put", "putIf", "create", "rename", "delete");
+
     private final Simulation simulation;
     private final Machine machine;
     private final long pid;
-    private final FaultyObjectStore bucket;
+    private final Instant started;
+    private final StoreFaults storeFaults = new StoreFaults();
     private final List<Task> tasks = new CopyOnWriteArrayList<>();
     private final Set<String> kafkaClients = new ConcurrentSkipListSet<>();
     private TempoProcess server;
@@ -35,14 +38,13 @@ public final class SimulatedProcess {
     private volatile boolean paused;
 
     /** The disk at the moment of the kill; null while the process is alive. */
-    private volatile Machine.Snapshot diskAtDeath;
+    private volatile Disk.Snapshot diskAtDeath;
 
     SimulatedProcess(Simulation simulation, Machine machine, int number) {
         this.simulation = simulation;
         this.machine = machine;
         this.pid = FIRST_PID + number;
-        this.bucket = new FaultyObjectStore(simulation.bucket());
-        bucket.failWhen(this::beforeRequest);
+        this.started = simulation.now();
     }
 
     void start(String yaml) {
@@ -61,6 +63,11 @@ public final class SimulatedProcess {
         return machine;
     }
 
+    /** The true time at which it was started. */
+    public Instant started() {
+        return started;
+    }
+
     long pid() {
         return pid;
     }
@@ -69,8 +76,11 @@ public final class SimulatedProcess {
         return server;
     }
 
-    ObjectStore bucket() {
-        return bucket;
+    ObjectStore withFaults(ObjectStore store) {
+        FaultyObjectStore faulty = new FaultyObjectStore(store);
+        faulty.failWhen(this::beforeRequest);
+        faulty.loseAnswerWhen(simulation.storeFaults()::afterRequest);
+        return faulty;
     }
 
     void connectsToKafkaAs(String clientId) {
@@ -114,6 +124,11 @@ public final class SimulatedProcess {
 
     // ---- faults ----
 
+    /** Failures of the store that only this process sees. */
+    public StoreFaults storeFaults() {
+        return storeFaults;
+    }
+
     /** Kills the process at the first bucket request, by operation and key, that matches. */
     public void crashAt(BiPredicate<String, String> request) {
         crashPoint = request;
@@ -141,6 +156,9 @@ public final class SimulatedProcess {
     }
 
     private void beforeRequest(String operation, String key) throws IOException {
+        if (WRITES.contains(operation) && !simulation.isInCall()) {
+            throw simulation.escaped("writes " + key);
+        }
         if (Thread.currentThread() instanceof Coroutine thread && pausePoint.test(operation, key)) {
             pausePoint = (_, _) -> false;
             pause();
@@ -152,13 +170,15 @@ public final class SimulatedProcess {
         if (isDead()) {
             throw new IOException(name() + " was killed");
         }
+        storeFaults.beforeRequest(operation, key);
+        simulation.storeFaults().beforeRequest(operation, key);
     }
 
     /** From now on, nothing that the process does reaches its disk, the bucket or Kafka. */
     synchronized void die() {
         if (!isDead()) {
             simulation.note("kill " + name());
-            diskAtDeath = machine.snapshot();
+            diskAtDeath = machine.disk().snapshot();
             kafkaClients.forEach(simulation.kafka()::kill);
         }
     }
@@ -177,7 +197,7 @@ public final class SimulatedProcess {
             }
         }
         if (isDead()) {
-            machine.restore(diskAtDeath);
+            machine.disk().restore(diskAtDeath);
         }
     }
 }

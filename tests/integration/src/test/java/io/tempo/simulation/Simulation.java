@@ -1,9 +1,11 @@
 package io.tempo.simulation;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.collect.Comparators;
 import com.google.common.collect.EvictingQueue;
 
 import io.tempo.core.tasks.PeriodicTask;
-import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.TestFolders;
 import io.tempo.core.testing.kafka.SimulatedKafka;
@@ -37,6 +39,7 @@ public final class Simulation implements AutoCloseable {
     /** A round that takes more steps has a task that never waits. */
     private static final int MAX_STEPS_OF_A_ROUND = 20_000;
 
+    private static final Duration MAX_OVERRUN = Duration.ofSeconds(4);
     private static final int KEPT_LOG_LINES = 5_000;
 
     private static final Set<String> RENEWALS = Set.of("scheduler-lease", "blocklist-poller");
@@ -48,7 +51,8 @@ public final class Simulation implements AutoCloseable {
     private final Path folder;
     private final SimulatedKafka kafka;
     private final MemoryObjectStore objects;
-    private final FaultyObjectStore bucket;
+    private final StoreFaults storeFaults = new StoreFaults();
+    private final List<Volume> volumes = new ArrayList<>();
     private final List<SimulatedProcess> processes = new ArrayList<>();
     private final Map<String, Machine> machines = new HashMap<>();
     private final Set<PeriodicTask> awake = ConcurrentHashMap.newKeySet();
@@ -59,6 +63,7 @@ public final class Simulation implements AutoCloseable {
     /** The process whose code is running. */
     private volatile SimulatedProcess current;
 
+    private volatile boolean isInCall;
     private volatile AssertionError failure;
     private BiConsumer<String, Runnable> stepObserver = (_, step) -> step.run();
     private long lastNanos;
@@ -83,7 +88,7 @@ public final class Simulation implements AutoCloseable {
         this.kafka = SimulatedKafka.stepped(start);
         this.trueClock = kafka.clock();
         this.objects = new MemoryObjectStore(trueClock);
-        this.bucket = new FaultyObjectStore(objects);
+
         activate(this);
     }
 
@@ -99,14 +104,20 @@ public final class Simulation implements AutoCloseable {
         return kafka;
     }
 
-    /** The bucket as the processes reach it. */
-    public FaultyObjectStore bucket() {
-        return bucket;
+    /** Failures of the store that all processes see. */
+    public StoreFaults storeFaults() {
+        return storeFaults;
     }
 
     /** The content of the bucket, without faults. */
     public MemoryObjectStore objects() {
         return objects;
+    }
+
+    /** Creates a volume that is attached to a machine, and so has the times of its clock. */
+    Volume newVolume(Machine machine) {
+        volumes.add(new Volume(folder.resolve("blocks"), machine.clock()));
+        return volumes.getLast();
     }
 
     /** For files that all machines share. */
@@ -138,7 +149,8 @@ public final class Simulation implements AutoCloseable {
 
     /** Lets time pass in which no process does anything. */
     public void advance(Duration time) {
-        machines.values().forEach(Machine::stampNewFiles);
+        machines.values().forEach(machine -> machine.disk().stampNewFiles());
+        volumes.forEach(Volume::stampNewFiles);
         kafka.advance(time);
     }
 
@@ -162,7 +174,7 @@ public final class Simulation implements AutoCloseable {
 
     SimulatedProcess start(Machine machine, String yaml) {
         note("start " + machine.name());
-        machine.stampNewFiles();
+        machine.disk().stampNewFiles();
         SimulatedProcess process = new SimulatedProcess(this, machine, ++started);
         runIn(process, () -> process.start(yaml));
         processes.add(process);
@@ -192,13 +204,34 @@ public final class Simulation implements AutoCloseable {
     /** Attributes all that happens meanwhile, on any thread, to a process. */
     <T> T callIn(SimulatedProcess process, Supplier<T> code) {
         current = process;
-        T result = code.get();
+        isInCall = true;
+        T result;
+        try {
+            result = code.get();
+        } finally {
+            isInCall = false;
+        }
         AssertionError first = failure;
         failure = null;
         if (first != null) {
             throw first;
         }
         return result;
+    }
+
+    /** Whether the test waits for a step or a request, so that the product may be running. */
+    boolean isInCall() {
+        return isInCall;
+    }
+
+    /** Fails the test because of the calling thread, even if the product catches the result. */
+    AssertionError escaped(String activity) {
+        AssertionError error =
+                new AssertionError(
+                        "escaped thread: %s %s outside the simulation's control; see ThreadInterceptors"
+                                .formatted(Thread.currentThread(), activity));
+        failure = error;
+        return error;
     }
 
     // ---- background work ----
@@ -235,8 +268,11 @@ public final class Simulation implements AutoCloseable {
 
     /** Runs one step of a random task that is due; false if none is. */
     public boolean step(Random order) {
+        return step(order, now());
+    }
+
+    private boolean step(Random order, Instant now) {
         record Due(SimulatedProcess process, Task task) {}
-        Instant now = now();
         List<Due> due = new ArrayList<>();
         for (SimulatedProcess process : processes) {
             process.dueTasks(now).forEach(task -> due.add(new Due(process, task)));
@@ -252,7 +288,10 @@ public final class Simulation implements AutoCloseable {
     /** Advances the time, and then runs tasks in a random order until none is due. */
     public void tick(Duration time, Random order) {
         advance(time);
-        for (int steps = 0; step(order); steps++) {
+        renewMemberships();
+        // Writes of a log in the bucket take time, in which more tasks become due.
+        Instant limit = now().plus(MAX_OVERRUN);
+        for (int steps = 0; step(order, Comparators.min(now(), limit)); steps++) {
             if (steps == MAX_STEPS_OF_A_ROUND) {
                 throw new AssertionError("busy loop: tasks stay due although no time passes");
             }
@@ -265,14 +304,46 @@ public final class Simulation implements AutoCloseable {
      */
     public void longTick(Duration time, Random order) {
         advance(time);
-        for (SimulatedProcess process : processes) {
+        renewMemberships();
+        runDue(processes, RENEWALS);
+        tick(Duration.ZERO, order);
+    }
+
+    /**
+     * Replicas renew their heartbeats first, and the holder its lease. Most ticks are longer than
+     * these timeouts, so replicas would otherwise take over from each other all the time.
+     */
+    private void renewMemberships() {
+        if (runDue(processes, Set.of("peers-heartbeat"))) {
+            String lease = new String(lease(), UTF_8);
+            runDue(
+                    processes.stream()
+                            .filter(p -> lease.contains(p.name() + "-" + p.pid()))
+                            .toList(),
+                    Set.of("scheduler-lease"));
+        }
+    }
+
+    private byte[] lease() {
+        try {
+            return objects.get("backend-scheduler.json");
+        } catch (IOException none) {
+            return new byte[0];
+        }
+    }
+
+    /** Returns whether any of the tasks was due. */
+    private boolean runDue(List<SimulatedProcess> some, Set<String> periodicTasks) {
+        boolean wasDue = false;
+        for (SimulatedProcess process : some) {
             for (Task task : process.dueTasks(now())) {
-                if (task instanceof RepeatedTask repeated && RENEWALS.contains(repeated.name())) {
+                if (task instanceof RepeatedTask && periodicTasks.contains(task.name())) {
                     runStep(process, task);
+                    wasDue = true;
                 }
             }
         }
-        tick(Duration.ZERO, order);
+        return wasDue;
     }
 
     // ---- the log ----

@@ -27,6 +27,7 @@ import java.util.function.Supplier;
 /** Turns the product's background threads into {@link Task}s, and their waits into yields. */
 public final class ThreadInterceptors {
 
+    static final String ROUTER = "io.tempo.core.peers.TraceRouter";
     private static final String WORKER = "io.tempo.backend.worker.BackendWorker";
     private static final String SPAN_LOG = "io.tempo.core.ingest.kafka.SpanLogThread";
     private static final String CONNECTION = "io.tempo.core.ingest.kafka.KafkaConnection";
@@ -77,7 +78,7 @@ public final class ThreadInterceptors {
 
     @Intercepts(
             value = "java.util.concurrent.CompletableFuture",
-            in = "io.tempo.distributor.KafkaBacklog")
+            in = {"io.tempo.distributor.KafkaBacklog", ROUTER})
     public static <T> CompletableFuture<T> supplyAsync(Supplier<T> work, Executor threads) {
         return CompletableFuture.supplyAsync(work, Runnable::run);
     }
@@ -110,7 +111,7 @@ public final class ThreadInterceptors {
 
     @Intercepts(
             value = {"java.lang.Thread$Builder$OfPlatform", "java.lang.Thread$Builder$OfVirtual"},
-            in = {CONNECTION, OWNERS, RECEIVER})
+            in = {CONNECTION, OWNERS})
     public static Thread start(Thread.Builder builder, Runnable loop) {
         Thread thread = unstarted(builder, loop);
         thread.start();

@@ -1,0 +1,106 @@
+package io.tempo.lifecycle;
+
+import io.tempo.simulation.Deployment.Mode;
+import io.tempo.simulation.Disk;
+import io.tempo.simulation.SimulatedProcess;
+import io.tempo.simulation.StoreFaults;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Replicas that join, leave, fail, pause or lose the bucket. */
+final class ReplicaEvents {
+
+    private static final String TENANT = Model.TENANTS.getFirst();
+    private static final String THIRD = "all-2";
+
+    private final Model model;
+
+    ReplicaEvents(Model model) {
+        this.model = model;
+    }
+
+    private SimulatedProcess someReplica() {
+        return model.pick(model.deployment.processes());
+    }
+
+    void addOrRemove() {
+        model.senders.push();
+        if (model.deployment.processes().stream().anyMatch(p -> p.name().equals(THIRD))) {
+            model.deployment.stop(THIRD);
+        } else {
+            model.deployment.start(THIRD);
+        }
+    }
+
+    /** It returns before the others remove it. With the log in the bucket, its disk is new. */
+    void fail() {
+        model.senders.push();
+        SimulatedProcess replica = someReplica();
+        model.deployment.kill(replica.name());
+        if (model.deployment.mode() == Mode.BUCKET_LOG) {
+            replica.machine().disk().restore(Disk.Snapshot.EMPTY);
+        }
+        goOnWithoutIt();
+        model.deployment.start(replica.name());
+    }
+
+    /** With the log in the bucket it is taken over, and joins again. */
+    void pause() {
+        model.senders.push();
+        SimulatedProcess replica = someReplica();
+        replica.pause();
+        model.senders.whileOwnersStall(this::goOnWithoutIt);
+        replica.resume();
+        model.senders.whileOwnersStall(() -> model.run(2));
+    }
+
+    /** One replica cannot reach the bucket. */
+    void cutOff() {
+        model.senders.push();
+        StoreFaults faults = someReplica().storeFaults();
+        faults.fail((_, _) -> true);
+        model.senders.whileOwnersStall(
+                () -> {
+                    model.senders.push();
+                    model.run(model.random.nextInt(1, 7));
+                    model.senders.push();
+                    faults.heal();
+                    model.run(3);
+                });
+        model.oracle.hinderUntil(model.now());
+    }
+
+    private void goOnWithoutIt() {
+        model.run(model.random.nextInt(6));
+        model.senders.push();
+        if (model.random.nextBoolean()) {
+            model.redactions.redactById();
+        }
+        model.run(model.random.nextInt(3));
+        model.query(TENANT, false).checkSome(2);
+        model.oracle.hinderUntil(model.now());
+    }
+
+    /**
+     * For some seconds, no replica can write its log. Each request has one trace, so one owner
+     * notices the outage before the others do. Every span must count once after its retry.
+     */
+    void stallBucket() {
+        model.deployment.awaitReady(model.random);
+        model.simulation.storeFaults().fail((_, key) -> key.startsWith("@peers/log/"));
+        Instant end = model.now().plus(Duration.ofSeconds(model.random.nextInt(5, 12)));
+        List<List<ModelSpan>> refused = new ArrayList<>();
+        while (model.now().isBefore(end) && refused.size() < 8) {
+            refused.add(model.senders.newRequests(TENANT, 1));
+            if (model.senders.sendOnce(refused.getLast())) {
+                throw new AssertionError("acknowledged without a log: " + refused.getLast());
+            }
+        }
+        model.simulation.storeFaults().heal();
+        refused.forEach(model.senders::send);
+        model.query(TENANT, false).checkSome(1);
+    }
+}

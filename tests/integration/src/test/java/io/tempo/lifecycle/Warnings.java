@@ -1,0 +1,85 @@
+package io.tempo.lifecycle;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.Comparators;
+
+import io.tempo.simulation.Client.Response;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/**
+ * The warnings of a response, and the spans whose absence they explain. A warning of an unknown
+ * kind fails the test.
+ */
+record Warnings(List<String> texts) {
+
+    private static final Pattern OF_DUPLICATES = Pattern.compile("Tempo 2");
+    private static final Pattern OF_SAMPLE = Pattern.compile("Values are estimated from");
+    private static final Pattern OF_BLOCK = Pattern.compile("block [0-9a-f-]{36}");
+    private static final Pattern OF_RECENT_SPANS =
+            Pattern.compile("instance|replica|partition|live-store|were stored since");
+    private static final Pattern LAST_POLL = Pattern.compile("were stored since ([0-9T:.-]+Z)");
+
+    /** A span is in a block, and that block in all block lists, within this time. */
+    private static final Duration RECENT = Duration.ofMinutes(25);
+
+    static Warnings of(Response response) {
+        List<String> texts = new ArrayList<>(List.of(response.partial()));
+        JsonNode body = response.json();
+        texts.add(body.path("message").asText());
+        body.path("warnings").forEach(warning -> texts.add(warning.asText()));
+        texts.removeIf(String::isEmpty);
+        return new Warnings(texts);
+    }
+
+    boolean isEmpty() {
+        return texts.isEmpty();
+    }
+
+    /** Whether spans that Tempo 2 has stored several times may count that often. */
+    boolean explainCopies() {
+        return mention(OF_DUPLICATES);
+    }
+
+    /** The spans that the response may lack. */
+    Predicate<ModelSpan> explainAbsence(Model model) {
+        for (String text : texts) {
+            if (List.of(OF_DUPLICATES, OF_SAMPLE, OF_BLOCK, OF_RECENT_SPANS).stream()
+                    .noneMatch(kind -> kind.matcher(text).find())) {
+                throw new AssertionError("unknown warning: " + text);
+            }
+        }
+        boolean ofRecentSpans = mention(OF_RECENT_SPANS);
+        if (!ofRecentSpans && !mention(OF_BLOCK)) {
+            return _ -> false;
+        }
+        Map<String, SortedSet<String>> holders = model.storage.holders();
+        Predicate<ModelSpan> isInLiveBlock = model.storage.isInLiveBlock(holders);
+        Instant listed =
+                texts.stream()
+                        .flatMap(text -> LAST_POLL.matcher(text).results())
+                        .map(time -> Instant.parse(time.group(1)))
+                        .reduce(model.now(), Comparators::min)
+                        .minus(RECENT);
+        return span ->
+                !isInLiveBlock.test(span)
+                        || (ofRecentSpans && span.latestArrival.isAfter(listed))
+                        || StorageChecks.blocks(holders, span).stream().anyMatch(this::nameBlock);
+    }
+
+    private boolean nameBlock(String folder) {
+        String id = folder.split("/", -1)[1];
+        return texts.stream().anyMatch(text -> text.contains(id));
+    }
+
+    private boolean mention(Pattern kind) {
+        return texts.stream().anyMatch(text -> kind.matcher(text).find());
+    }
+}

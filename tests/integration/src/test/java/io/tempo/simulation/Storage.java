@@ -1,0 +1,16 @@
+package io.tempo.simulation;
+
+import java.util.List;
+
+/** The test's own access to the store of a deployment. No simulated fault affects it. */
+public interface Storage {
+
+    /** The keys that begin with a prefix, sorted. */
+    List<String> keys(String prefix);
+
+    byte[] read(String key);
+
+    void write(String key, byte[] content);
+
+    void delete(String key);
+}

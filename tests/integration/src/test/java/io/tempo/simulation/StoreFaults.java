@@ -1,0 +1,45 @@
+package io.tempo.simulation;
+
+import java.io.IOException;
+import java.util.function.BiPredicate;
+
+/** Chooses the requests to the store that fail, by their operation and key. Thread-safe. */
+public final class StoreFaults {
+
+    private static final BiPredicate<String, String> NONE = (_, _) -> false;
+
+    private volatile BiPredicate<String, String> failing = NONE;
+    private volatile BiPredicate<String, String> unanswered = NONE;
+
+    StoreFaults() {}
+
+    /** These requests fail without any effect. */
+    public void fail(BiPredicate<String, String> requests) {
+        failing = requests;
+    }
+
+    /** These writes take effect, but their responses are lost. */
+    public void loseResponses(BiPredicate<String, String> requests) {
+        unanswered = requests;
+    }
+
+    public void heal() {
+        failing = NONE;
+        unanswered = NONE;
+    }
+
+    void beforeRequest(String operation, String key) throws IOException {
+        check(failing, operation, key);
+    }
+
+    void afterRequest(String operation, String key) throws IOException {
+        check(unanswered, operation, key);
+    }
+
+    private static void check(BiPredicate<String, String> requests, String operation, String key)
+            throws IOException {
+        if (requests.test(operation, key)) {
+            throw new IOException("the simulated store fails to " + operation + " " + key);
+        }
+    }
+}
