@@ -12,6 +12,7 @@ import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.SearchWords;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
+import io.tempo.core.traceql.Stage;
 import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.TraceQl;
 
@@ -21,6 +22,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Queries that the user may have meant by one that finds nothing. Each differs in one point from
@@ -71,9 +73,16 @@ public final class Alternatives {
     /** The stages after the first filter. */
     private String rest = "";
 
-    /** Finds the alternatives of a valid query; there are none unless it begins with a filter. */
+    /**
+     * Finds the alternatives of a valid query; there are none unless it begins with a filter, or
+     * with {@link Negations}.
+     */
     public Alternatives(Query query, KnownAttributes known) {
         this.known = known;
+        if (query.body() instanceof Pipeline typed) {
+            Negations.conditionIn(typed.stages().getFirst())
+                    .ifPresent(excluded -> withExcludedWords(excluded, typed.stages()));
+        }
         if (known.isEmpty()
                 || !(query.body() instanceof Pipeline pipeline)
                 || !(pipeline.stages().getFirst() instanceof SpansetFilter filter)) {
@@ -107,6 +116,32 @@ public final class Alternatives {
     /** The alternatives, in the order of their kinds. All are valid; any may find nothing. */
     public List<Alternative> all() {
         return List.copyOf(all);
+    }
+
+    /**
+     * The dash or NOT before a word may have been part of a pasted message: "unknown option -x".
+     */
+    private void withExcludedWords(FieldExpression excluded, List<Stage> stages) {
+        List<String> wanted = new ArrayList<>();
+        if (stages.size() == 2 && stages.getLast() instanceof SpansetFilter others) {
+            wanted.add(QueryText.condition(others.expression()));
+        } else if (stages.size() > 1) {
+            return;
+        }
+        List<String> words = wordsIn(excluded).toList();
+        if (!words.isEmpty()) {
+            wanted.addAll(words);
+            add(new Alternative(Kind.SIMILAR_VALUE, QueryText.filter(wanted), ""));
+        }
+    }
+
+    private static Stream<String> wordsIn(FieldExpression excluded) {
+        return switch (excluded) {
+            case Words words -> Stream.of(QueryText.condition(words));
+            case BinaryOperation or when or.operator() == Operator.OR ->
+                    Stream.concat(wordsIn(or.left()), wordsIn(or.right()));
+            default -> Stream.empty();
+        };
     }
 
     private void flatten(FieldExpression expression) {

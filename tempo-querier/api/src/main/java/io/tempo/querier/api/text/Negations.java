@@ -3,6 +3,12 @@ package io.tempo.querier.api.text;
 import static io.tempo.querier.api.text.TypedComparison.KEY_AND_OPERATOR;
 import static io.tempo.querier.api.text.TypedComparison.STRING;
 
+import io.tempo.core.traceql.FieldExpression;
+import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
+import io.tempo.core.traceql.SpansetExpression.SpansetOperation;
+import io.tempo.core.traceql.Stage;
+import io.tempo.core.traceql.TraceQl;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -12,7 +18,7 @@ import java.util.regex.Pattern;
 
 /**
  * The terms of a typed text that leave out whole traces: {@code -word}, {@code !word}, {@code NOT
- * word}, these before a phrase, a comparison or parentheses, and {@code key!=value}.
+ * word}, these before a phrase, a comparison or parentheses, and {@code name!=value}.
  *
  * @param conditions in TraceQL; a trace is left out if one of its spans meets one of them
  * @param rest the text without these terms
@@ -41,15 +47,17 @@ record Negations(List<String> conditions, String rest) {
             Pattern.compile(
                     "-(?=[^\\s\\d>=-]|\\d{3}(?!\\S))|!(?=[^\\s=~!])"
                             + "|NOT(?:(?=\\()|\\s++(?=(?:GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)\\b"
-                            + "|(?![A-Z]++[.,:;]?(?!\\S))\\S))"
-                            + "|[Nn]ot\\s++(?=[\"'(/]|[\\w.:]++\\s*+[=<>])");
+                            + "|(?![A-Z]++[.,:;]?(?!\\S))\\S))");
+
+    /** A word that ends as in a sentence: "TypeError:", "bash:" or "integers,". */
+    private static final Pattern PROSE = Pattern.compile("[^-!\"'`(=<>]*[:,;]");
 
     private static final Pattern AND = Pattern.compile("(?i)and|&&");
     private static final Pattern OR = Pattern.compile("(?i)or|\\|\\|");
 
     /**
      * Takes the negations out of a text. One with OR outside of parentheses has none, since TraceQL
-     * then tests each span.
+     * then tests each span. Nor has one with the punctuation of a pasted message.
      *
      * @param conditionOf the condition for the text of a term without its sign
      */
@@ -65,7 +73,8 @@ record Negations(List<String> conditions, String rest) {
             if (sign.region(start, text.length()).lookingAt()) {
                 term.region(sign.end(), text.length()).lookingAt();
                 negated = Optional.of(conditionOf.apply(bare(term.group())));
-            } else if (OR.matcher(term.group()).matches()) {
+            } else if (OR.matcher(term.group()).matches()
+                    || PROSE.matcher(term.group()).matches()) {
                 return new Negations(List.of(), text);
             } else {
                 negated =
@@ -103,6 +112,19 @@ record Negations(List<String> conditions, String rest) {
      */
     String query() {
         return "({ %1$s } && { }) !> (({ %1$s } && { }) !< { !(%1$s) })".formatted(condition());
+    }
+
+    /** The condition of the traces that a stage leaves out, if it is the {@link #query} of one. */
+    static Optional<FieldExpression> conditionIn(Stage stage) {
+        if (stage
+                instanceof
+                SpansetOperation(_, SpansetOperation(_, SpansetFilter first, _, _), _, _)) {
+            String query = new Negations(List.of(first.expression().text()), "").query();
+            if (TraceQl.isValid(query) && TraceQl.parse(query).text().equals(stage.text())) {
+                return Optional.of(first.expression());
+            }
+        }
+        return Optional.empty();
     }
 
     String condition() {

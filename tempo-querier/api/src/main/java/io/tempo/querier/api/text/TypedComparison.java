@@ -31,6 +31,9 @@ record TypedComparison(String key, String operator, String value) {
     private static final Map<String, String> SHORT_NAMES =
             Map.of("service", SERVICE, "service.name", SERVICE, "operation", "name");
 
+    private static final List<String> OPERATION_KEYS =
+            List.of("name", "span:name", "operation", "span:operation");
+
     private static final List<String> STATUSES = List.of("error", "ok", "unset");
     private static final List<String> KINDS =
             List.of("server", "client", "producer", "consumer", "internal", "unspecified");
@@ -56,13 +59,16 @@ record TypedComparison(String key, String operator, String value) {
         }
     }
 
-    /** For a comparison that names what is not wanted, the one that finds it; otherwise empty. */
+    /**
+     * For a comparison that names an operation or errors as not wanted, the one that finds them;
+     * otherwise empty. Other comparisons test each span: a request that failed may also have made a
+     * call with the status 200.
+     */
     Optional<TypedComparison> opposite() {
-        if (key.equals("error") && value.equals("false")) {
-            return Optional.of(new TypedComparison(key, "=", "true"))
-                    .filter(_ -> operator.equals("="));
+        if (key.equals("error") && (operator + value).matches("=false|!=true")) {
+            return Optional.of(new TypedComparison(key, "=", "true"));
         }
-        return operator.startsWith("!") && !value.equals("nil")
+        return operator.startsWith("!") && !value.equals("nil") && OPERATION_KEYS.contains(key)
                 ? Optional.of(new TypedComparison(key, operator.equals("!=") ? "=" : "=~", value))
                 : Optional.empty();
     }

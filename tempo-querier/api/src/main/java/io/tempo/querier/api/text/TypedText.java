@@ -34,7 +34,7 @@ public record TypedText(String query, List<String> notes) {
             Pattern.compile("\\|\\||\\bwords\\(|^[!(]|\\s(?i:and|or)\\s++\\(");
     private static final Pattern STARTS_AS_QUERY = Pattern.compile("[(\\s]*+\\{");
     private static final Pattern STARTS_WITH_NOT =
-            Pattern.compile("(?i)not\\s++(?!found|null)\\S++$");
+            Pattern.compile("(?i)not\\s++(?!found|null)(?:" + STRING + "|\\S++)$");
     private static final String NOT_IS_A_WORD =
             "\"not\" is searched as a word. To leave out the traces that have a word, type -word.";
     private static final Pattern STARTS_AS_JSON = Pattern.compile("\\{\\s*+\"[^\"]*+\"\\s*+:");

@@ -54,6 +54,15 @@ final class TypedTextTest {
                     kind=sever status=eror -> { kind = server && status = error }
                     NOT NULL constraint -5 --force a-b - c -> { words("NOT NULL constraint -5 --force a-b - c") }
                     name=a OR name!=b -> { (name = "a" || name != "b") }
+                    http.route!=/cart -> { span.http.route != "/cart" }
+                    tenant.id!=7 status!=ok -> { (span.tenant.id != 7 || span.tenant.id != "7") && status != ok }
+                    service!=a http.route!~/v.* -> { resource.service.name != "a" && span.http.route !~ "/v.*" }
+                    must be integers not 'str' -> { words("must be integers not 'str'") }
+                    not (yet) implemented -> { words("not (yet) implemented") }
+                    is not /tmp -> { words("is not /tmp") }
+                    bash: rm -rf failed -> { words("bash: rm -rf failed") }
+                    exit code -137, see log -> { words("exit code -137, see log") }
+                    Error: !important is NOT valid -> { words("Error: !important is NOT valid") }
                     region!=nil -> { .region != nil }
                     outcome=failed -> { trace:outcome = "failed" }
                     500 http.route=/cart x -> { span.http.route = "/cart" && words("500 x") }
@@ -94,7 +103,7 @@ final class TypedTextTest {
                     name != GET* service=a -> name =~ "GET.*" -> resource.service.name = "a"
                     name!~.*z -> name =~ ".*z" ->
                     -http.route=/ready -> span.http.route = "/ready" ->
-                    not service=a -> resource.service.name = "a" ->
+                    NOT service=a -> resource.service.name = "a" ->
                     NOT (name=a OR name=b) -> (name = "a" || name = "b") ->
                     !(name="a") -> name = "a" ->
                     error=false -> status = error ->
@@ -228,6 +237,30 @@ final class TypedTextTest {
     void proposesFirst(String query, String alternative) {
         assertThat(new Alternatives(TraceQl.parse(query), KNOWN).all().getFirst().query())
                 .isEqualTo(alternative);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiterString = "->",
+            textBlock =
+                    """
+                    unknown option -x -> { words("unknown option") && words("x") }
+                    tar -czf failed -v -> { words("tar failed") && words("czf") && words("v") }
+                    value is NOT valid -> { words("value is") && words("valid") }
+                    -Xmx -> { words("Xmx") }
+                    """)
+    void aMessageThatIsReadAsANegationIsProposedAsWords(String text, String alternative) {
+        assertThat(new Alternatives(TraceQl.parse(TypedText.of(text, KNOWN).query()), KNOWN).all())
+                .extracting(Alternatives.Alternative::query)
+                .containsExactly(alternative);
+    }
+
+    @Test
+    void anExcludedOperationOrAnotherRelationIsNotProposedAsWords() {
+        for (String query :
+                List.of(TypedText.of("name!=a", KNOWN).query(), "({ words(`a`) } && { }) > { }")) {
+            assertThat(new Alternatives(TraceQl.parse(query), KNOWN).all()).isEmpty();
+        }
     }
 
     @Test
