@@ -8,6 +8,7 @@ import picocli.CommandLine;
 import java.security.Security;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -30,6 +31,8 @@ public final class Main {
 
     /** Sets what libraries and the JVM read when they are first used. */
     private static void setUp() {
+        // Formats such as %d would write the digits of the computer's language, also into queries.
+        Locale.setDefault(Locale.ROOT);
         // Before the first logger: the standard manager stops logging as soon as the process is
         // told to end.
         System.setProperty("java.util.logging.manager", LastingLogManager.class.getName());

@@ -17,6 +17,8 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.UnresolvedAddressException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
@@ -25,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Receives one message per datagram. One thread empties the socket into a bounded queue, and
+ * Receives one message per datagram. One thread empties each socket into a bounded queue, and
  * workers store the spans. UDP cannot refuse or delay a sender, so the queue takes datagrams while
  * the workers wait for a limit to clear. The rest are dropped, counted and logged.
  */
@@ -40,9 +42,9 @@ final class UdpReceiver implements AutoCloseable {
     private final Inlet inlet;
     private final MemoryAccount budget;
     private final AtomicLong queuedBytes = new AtomicLong();
-    private final DatagramChannel channel;
+    private final List<DatagramChannel> channels = new ArrayList<>();
     private final ExecutorService workers;
-    private final Thread reader;
+    private final List<Thread> readers = new ArrayList<>();
 
     /**
      * Starts to listen.
@@ -55,7 +57,19 @@ final class UdpReceiver implements AutoCloseable {
         this.tenant = tenant;
         this.inlet = inlet;
         this.budget = budget;
-        channel = bind(config);
+        InetSocketAddress address = ListenAddress.of(config.endpoint());
+        channels.add(bind(config, address));
+        for (InetSocketAddress other : ListenAddress.otherLoopback(address).stream().toList()) {
+            try {
+                channels.add(bind(config, other));
+            } catch (IOException e) {
+                log.warn(
+                        "cannot also listen at [{}]:{} (UDP): {}",
+                        other.getHostString(),
+                        other.getPort(),
+                        e.getCause().getMessage());
+            }
+        }
         workers =
                 new ThreadPoolExecutor(
                         config.workers(),
@@ -64,16 +78,23 @@ final class UdpReceiver implements AutoCloseable {
                         TimeUnit.SECONDS,
                         new LinkedBlockingQueue<>(config.queueSize()),
                         Thread.ofVirtual().name("udp-worker-", 0).factory());
-        reader = Thread.ofPlatform().name("udp-" + address().getPort()).daemon().start(this::read);
+        for (DatagramChannel channel : channels) {
+            readers.add(
+                    Thread.ofPlatform()
+                            .name("udp-" + address().getPort())
+                            .daemon()
+                            .start(() -> read(channel)));
+        }
     }
 
-    private static DatagramChannel bind(ReceiversConfig.Udp config) throws IOException {
+    private static DatagramChannel bind(ReceiversConfig.Udp config, InetSocketAddress address)
+            throws IOException {
         DatagramChannel channel = DatagramChannel.open();
         try {
             if (config.socketBufferSize() > 0) {
                 channel.setOption(StandardSocketOptions.SO_RCVBUF, config.socketBufferSize());
             }
-            return channel.bind(ListenAddress.of(config.endpoint()));
+            return channel.bind(address);
         } catch (IOException | UnresolvedAddressException e) {
             channel.close();
             throw new IOException(
@@ -86,10 +107,10 @@ final class UdpReceiver implements AutoCloseable {
     }
 
     InetSocketAddress address() throws IOException {
-        return (InetSocketAddress) channel.getLocalAddress();
+        return (InetSocketAddress) channels.getFirst().getLocalAddress();
     }
 
-    private void read() {
+    private void read(DatagramChannel channel) {
         ByteBuffer buffer = ByteBuffer.allocateDirect(LARGEST_DATAGRAM);
         while (true) {
             try {
@@ -146,9 +167,13 @@ final class UdpReceiver implements AutoCloseable {
     /** Stops listening, and stores the datagrams that are queued. */
     @Override
     public void close() throws IOException {
-        channel.close();
+        for (DatagramChannel channel : channels) {
+            channel.close();
+        }
         try {
-            reader.join();
+            for (Thread reader : readers) {
+                reader.join();
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

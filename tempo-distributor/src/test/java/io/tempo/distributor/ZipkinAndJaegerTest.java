@@ -26,6 +26,7 @@ import io.tempo.distributor.format.FlatSpan;
 import io.tempo.distributor.format.JaegerMessages;
 
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,6 +46,7 @@ import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -357,6 +359,26 @@ class ZipkinAndJaegerTest {
             assertThat(tenants.sink.pushes)
                     .extracting(RecordingSink.Push::tenant)
                     .containsExactly(new TenantId("team-a"), new TenantId("team-b"));
+        }
+    }
+
+    @Test
+    void datagramsToLocalhostAreAlsoReceivedOverIpv6() throws Exception {
+        InetAddress ipv6 = InetAddress.ofLiteral("::1");
+        Assumptions.assumeTrue(
+                NetworkInterface.getByInetAddress(ipv6) != null, "this machine lacks ::1");
+        int port;
+        try (DatagramSocket free = new DatagramSocket()) {
+            port = free.getLocalPort();
+        }
+        String yaml =
+                "distributor: {receivers: {jaeger: {protocols: {thrift_compact: {endpoint:"
+                        + " 'localhost:%d'}}}}}";
+        byte[] datagram = JaegerMessages.datagram(BATCH, true);
+        try (TestReceivers local = new TestReceivers(yaml.formatted(port));
+                DatagramSocket socket = new DatagramSocket()) {
+            socket.send(new DatagramPacket(datagram, datagram.length, ipv6, port));
+            Eventually.until("the datagram is stored", () -> local.sink.spans() == 1);
         }
     }
 

@@ -14,7 +14,7 @@ import java.util.Optional;
  * @param multitenancyEnabled whether requests must name a tenant
  * @param shutdownDelay between reporting not ready and stopping
  * @param streamOverHttpEnabled whether gRPC is served on the HTTP port, too
- * @param httpApiPrefix "" or a path with a leading slash, put before the routes of the API
+ * @param httpApiPrefix "" or a path with a leading slash and no final one, put before the routes of the API
  * @param redactionEnabled whether new redactions are accepted
  * @param auth empty if requests need no credentials
  * @param alertmanager empty if incidents are sent nowhere
@@ -52,7 +52,7 @@ public record Config(
                 s.bool("multitenancy_enabled"),
                 s.duration("shutdown_delay"),
                 s.bool("stream_over_http_enabled"),
-                s.text("http_api_prefix"),
+                s.text("http_api_prefix").replaceFirst("/+$", ""),
                 s.bool("redaction_enabled"),
                 s.optional("auth").map(AuthConfig::of),
                 ServerConfig.of(s.section("server")),

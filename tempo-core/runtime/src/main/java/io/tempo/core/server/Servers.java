@@ -2,6 +2,7 @@ package io.tempo.core.server;
 
 import com.linecorp.armeria.common.Flags;
 import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.SessionProtocol;
 import com.linecorp.armeria.common.util.TransportType;
 import com.linecorp.armeria.server.RequestTimeoutException;
 import com.linecorp.armeria.server.Server;
@@ -19,8 +20,12 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Future;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +35,8 @@ import java.util.concurrent.TimeUnit;
 
 /** What all servers of the project have in common. */
 public final class Servers {
+
+    private static final Logger log = LoggerFactory.getLogger(Servers.class);
 
     /** For what is not worth waiting for in requests, but belongs to their end. */
     private static final Duration QUIET = Duration.ofMillis(20);
@@ -77,6 +84,9 @@ public final class Servers {
                         .serverListener(ServerListener.builder().whenStarted(gate::started).build())
                         .decorator(gate);
         tls.listen(server, address, gate.metrics());
+        ListenAddress.otherLoopback(address)
+                .filter(Servers::isFree)
+                .ifPresent(other -> server.port(other, tls.enabled() ? SessionProtocol.HTTPS : SessionProtocol.HTTP));
         if (!tls.enabled()) {
             server.childChannelPipelineCustomizer(HttpUpgrades::refuse);
         }
@@ -85,6 +95,17 @@ public final class Servers {
             server.decorator(gate.localNamesOnly(address.getHostString()));
         }
         return server;
+    }
+
+    /** The second address of localhost is optional, so a port in use there is only a warning. */
+    private static boolean isFree(InetSocketAddress address) {
+        try (ServerSocket attempt = new ServerSocket()) {
+            attempt.bind(address);
+            return true;
+        } catch (IOException e) {
+            log.warn("cannot also listen at [{}]:{}: {}", address.getHostString(), address.getPort(), e.getMessage());
+            return false;
+        }
     }
 
     /** A timeout is answered and counted; a stack trace in the log would suggest a defect. */

@@ -86,18 +86,37 @@ public final class ConfigLoader {
         ConfigLoader loader = new ConfigLoader();
         try {
             loader.document(root).withFlags(line);
+            loader.warnOfReceivers(root, line);
         } catch (ConfigException invalid) {
             if (loader.problems.isEmpty()) {
                 throw invalid; // a flag is wrong
             }
             TempoTwoFile old =
-                    TempoTwoFile.convert(line.file(), root, line.settings(), loader.problems.getFirst()).orElseThrow(() -> invalid);
+                    TempoTwoFile.convert(line.file(), root, line.settings(), asSignOfTempoTwo(loader.problems.getFirst())).orElseThrow(() -> invalid);
             loader = new ConfigLoader();
             loader.isConverted = true;
             loader.warnings.addAll(old.warnings());
             loader.document(ExpandedValues.decide(old.root(), Schema.ROOT)).withFlags(line);
         }
         return loader.finish(line, true, true);
+    }
+
+    /** The problem itself needs no change of the file, since the conversion removes it. */
+    private static ConfigProblem asSignOfTempoTwo(ConfigProblem problem) {
+        return new ConfigProblem(
+                problem.position(),
+                problem.path(),
+                "is not valid in Tempo 3, so the file is converted as one of Tempo 2. For that, only"
+                        + " the following must be changed");
+    }
+
+    /** A file for Tempo 2.6 may be valid as it is, but relied on other addresses. */
+    private void warnOfReceivers(YamlNode.Mapping root, CommandLine line) {
+        YamlTree tree = YamlTree.of(root);
+        line.settings().forEach(flag -> tree.put(flag.path(), YamlTree.plain(flag.value())));
+        for (String warning : ChangedDefaults.receivers(tree, false)) {
+            warnings.add(new ConfigProblem(new Position(line.file(), 0, 0), "", warning));
+        }
     }
 
     private ConfigLoader withFlags(CommandLine line) {

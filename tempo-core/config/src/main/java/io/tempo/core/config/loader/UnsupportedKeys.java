@@ -12,6 +12,9 @@ import java.util.Map;
 /** Finds keys that somebody set to something that has no effect here. */
 final class UnsupportedKeys {
 
+    private static final String OLD_LOG = "storage.trace.wal.path";
+    private static final String LOG = "live_store.wal.path";
+
     private final Map<String, Position> positions;
     private final List<ConfigProblem> warnings;
 
@@ -94,7 +97,11 @@ final class UnsupportedKeys {
     }
 
     private void warn(String path) {
+        String advice =
+                path.equals(OLD_LOG) && !positions.containsKey(LOG)
+                        ? ": set " + LOG + ", or the write-ahead log is kept in its default folder, which may not be on your volume"
+                        : "";
         warnings.add(
-                new ConfigProblem(positions.get(path), path, "is not supported and has no effect"));
+                new ConfigProblem(positions.get(path), path, "is not supported and has no effect" + advice));
     }
 }
