@@ -95,7 +95,7 @@ final class IndexParts {
         long blockBytes = Math.max(meta.size(), rowGroups * LEAST_ROW_GROUP_BYTES);
         IndexWriter writer = new IndexWriter(out, (long) (SHARE_OF_BLOCK * blockBytes), cancelled);
         writer.pageBeyondLimit(HIDES_RECORDS, new byte[0]);
-        writer.pageBeyondLimit(NamingRules.MARKER, new byte[0]);
+        NamingRules.mark(writer);
         try (Closer closer = Closer.create()) {
             builders.forEach(closer::register);
             for (int rowGroup = 0; rowGroup < rowGroups; rowGroup++) {
@@ -165,7 +165,7 @@ final class IndexParts {
             throws IOException {
         IndexWriter writer = new IndexWriter(out, cancelled);
         writer.pageBeyondLimit(HIDES_RECORDS, new byte[0]);
-        writer.pageBeyondLimit(NamingRules.MARKER, new byte[0]);
+        NamingRules.mark(writer);
         if (groupShare.isPresent()) {
             writeGroup(blocks, groupShare.getAsDouble(), writer, memoryBytes);
         } else {

@@ -164,10 +164,59 @@ final class IndexStoreTest {
         assertThat(indexes.hasEarlierVersion(day(meta))).isFalse();
     }
 
-    private IndexEntry indexAsEarlierRelease(BlockMeta meta) throws IOException {
+    @ParameterizedTest
+    @CsvSource({
+        "GET /cart, url.path, /cart, 5, true, true",
+        "GET /cart, http.status_code, 0, 5, true, true",
+        "GET /cart, error.message, pool is empty, 5, true, true",
+        "shop.Cart/Get, rpc.system, grpc, 5, true, true",
+        "shop.Cart/Watch, rpc.system, grpc, 600, false, true",
+        "GET /chat, http.status_code, 101, 5, false, true",
+        "GET /metrics, url.path, /cart, 5, false, true",
+        "GET /shop/health, url.path, /cart, 5, false, true",
+        "GET /orders/*, url.path, /cart, 5, false, true",
+        "GET, url.path, /cart, 5, false, true",
+        "GET /cart, error.message, no route to fd00::2, 5, false, true",
+        "GET /cart, error.message, Typ integer: »a«, 5, false, true",
+        "ws.connect, url.path, /cart, 5, false, false",
+        "GET /cart, SampleRate, 10, 5, false, false",
+        "query, graphql.operation.type, query, 5, false, false"
+    })
+    void anIndexWithTheFirstMarkerLosesOnlyThePartsThatLaterRulesMayChange(
+            String name,
+            String key,
+            String value,
+            long seconds,
+            boolean hasFacts,
+            boolean hasRollups)
+            throws IOException {
+        TestSpans out = new TestSpans();
+        out.begin(1, 1, 0)
+                .name(name)
+                .time(1_000_000_000L, seconds * 1_000_000_000L)
+                .attribute(key, value)
+                .end();
+        BlockMeta meta = store(1, out);
+        IndexEntry earlier = indexAsEarlierRelease(meta, "naming-rules.1");
+
+        IndexFile file = indexes.open(earlier);
+
+        assertThat(FactsPart.isIn(file)).isEqualTo(hasFacts);
+        assertThat(file.pageCount("rollup.directories.2") > 0).isEqualTo(hasRollups);
+        assertThat(file.isOutdated()).isEqualTo(!hasFacts);
+        for (IndexEntry rebuilt : List.of(index(meta), day(meta))) {
+            assertThat(indexes.open(rebuilt).isOutdated()).isFalse();
+            assertThat(indexes.open(rebuilt).pageCount("naming-rules.1")).isOne();
+        }
+    }
+
+    private IndexEntry indexAsEarlierRelease(BlockMeta meta, String... markers) throws IOException {
         BlockReader block = blocks.open(meta);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         IndexWriter writer = new IndexWriter(bytes, () -> false);
+        for (String marker : markers) {
+            writer.pageBeyondLimit(marker, new byte[0]);
+        }
         List<IndexPart.Builder> builders =
                 IndexParts.ALL.stream().map(part -> part.builder(block, MEMORY)).toList();
         IndexPart.addRowGroup(builders, 0, block.table(0), writer);

@@ -3,6 +3,7 @@ package io.tempo.core.columns;
 import com.google.common.primitives.Doubles;
 
 import io.tempo.core.columns.TraceTable.AttributeColumn;
+import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
@@ -22,6 +23,7 @@ import java.util.stream.IntStream;
  * <ol>
  *   <li>the threshold {@code ot=th} in its trace state;
  *   <li>{@code SampleRate} of the span or of its resource: one of so many was kept;
+ *   <li>{@code SampleRate} of its trace's root, whose decision other services follow;
  *   <li>{@code sampler.param} in its trace, with the {@code sampler.type} {@code probabilistic}.
  *       Jaeger's clients record this probability only on the root.
  * </ol>
@@ -35,7 +37,10 @@ public final class SpanWeights {
     public static final String PROBABILISTIC = "probabilistic";
     private static final String SAMPLER_PARAM = "sampler.param";
 
-    /** The columns that are read of any table. One with {@link #SAMPLER_TYPE} needs its traces. */
+    /**
+     * The columns that are read of any table. One with {@link #SAMPLE_RATE} or {@link
+     * #SAMPLER_TYPE} needs its traces.
+     */
     public static final List<TableColumn> COLUMNS =
             List.of(
                     StringField.SPAN_TRACE_STATE,
@@ -56,6 +61,9 @@ public final class SpanWeights {
 
     private final IntToDoubleFunction ofResources;
     private final double[] ofTraces;
+
+    /** For each trace, the rate of its root; null until a span lacks a rate of its own. */
+    private double[] ofRoots;
 
     public SpanWeights(TraceTable table) {
         this.table = table;
@@ -92,7 +100,18 @@ public final class SpanWeights {
 
     /** Whether a span has its trace's weight, which spans in other fragments then lack. */
     public boolean isOfTrace(int span) {
-        return ofTraces != null && ofState(span, 0) == NONE && rateOf(span) == NONE && of(span) > 1;
+        if ((ofTraces == null && ofSpans == null && ofResources == null)
+                || ofState(span, 0) != NONE
+                || of(span) == 1) {
+            return false;
+        }
+        return rateOf(span) == NONE || table.numbers(NumberField.SPAN_PARENT_ID)[span] == 0;
+    }
+
+    /** Whether a span itself says that its weight is 1, so that its trace's does not apply. */
+    public boolean isUnsampled(int span) {
+        double weight = ofState(span, 0);
+        return (weight != NONE ? weight : rateOf(span)) == 1;
     }
 
     private double ofState(int span, int which) {
@@ -115,7 +134,33 @@ public final class SpanWeights {
 
     private double ofAttributes(int span) {
         double rate = rateOf(span);
+        if (rate == NONE && (ofSpans != null || ofResources != null)) {
+            rate = rateOfRoot(span);
+        }
         return rate != NONE ? rate : ofTraces == null ? 1 : ofTraces[span];
+    }
+
+    private double rateOfRoot(int span) {
+        int[] first = table.traceSpanStart();
+        if (ofRoots == null) {
+            ofRoots = new double[table.traceCount()];
+            long[] parents = table.numbers(NumberField.SPAN_PARENT_ID);
+            for (int trace = 0; trace < ofRoots.length; trace++) {
+                ofRoots[trace] = NONE;
+                for (int one = first[trace]; one < first[trace + 1]; one++) {
+                    if (parents[one] == 0) {
+                        ofRoots[trace] = Math.max(ofRoots[trace], rateOf(one));
+                    }
+                }
+            }
+        }
+        int found = Arrays.binarySearch(first, 0, ofRoots.length, span);
+        int trace = found >= 0 ? found : -found - 2;
+        // Traces without spans begin at the same row as the next one.
+        while (first[trace + 1] <= span) {
+            trace++;
+        }
+        return ofRoots[trace];
     }
 
     private double rateOf(int span) {

@@ -134,7 +134,8 @@ public final class Conventions {
             Pattern.compile("\\w+://(?:[^/?#]*@)?([^/?#]*)([^?#]*)");
 
     public static final List<String> PATH = List.of("url.path", "http.path", "http.target");
-    public static final List<String> USER_AGENT = List.of("user_agent.original", "http.user_agent");
+    public static final List<String> USER_AGENT =
+            List.of("user_agent.original", "http.user_agent", "user_agent");
     public static final List<String> ROUTE = List.of("http.route");
 
     /** The route of a server or a client. */
@@ -144,10 +145,13 @@ public final class Conventions {
     public static final List<String> STATEMENT =
             List.of("db.query.text", "db.statement", "sql.query", "jdbc.query[0]");
 
+    public static final String GRAPHQL_TYPE = "graphql.operation.type";
+    public static final String GRAPHQL_NAME = "graphql.operation.name";
+
     /** Marks of the operations of GraphQL and JSON-RPC, which send their errors with HTTP 200. */
     public static final List<String> BODY_OPERATION =
             List.of(
-                    "graphql.operation.type",
+                    GRAPHQL_TYPE,
                     "graphql.operation",
                     "mcp.method.name",
                     "rpc.jsonrpc.version",

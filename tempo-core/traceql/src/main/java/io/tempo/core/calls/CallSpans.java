@@ -22,7 +22,7 @@ public interface CallSpans {
     /** Whether a span is work of another service than that of a span above it. */
     boolean entersService(int span, int above);
 
-    /** Whether a client span is only a step of a call; see {@link Calls#isStep}. */
+    /** Whether a client span is only a step of a call; see {@link CallStep}. */
     boolean isStep(int span);
 
     /** Whether a client or producer span says what it calls. */

@@ -8,7 +8,6 @@ import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.Conventions;
 import io.tempo.core.names.Dependencies;
-import io.tempo.core.names.Infrastructure;
 import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.traceql.SpanKind;
 
@@ -82,14 +81,6 @@ public final class Calls {
     /** Returns the sidecars among a table's spans, with fewer columns than its calls need. */
     public static Sidecars sidecarsOf(TraceTable table) {
         return Sidecars.of(new TableCallSpans(table));
-    }
-
-    /**
-     * Whether a client span is only a step of a call, such as a DNS lookup or a pool's checkout. A
-     * checkout that fails counts as the call, since no query follows it.
-     */
-    public static boolean isStep(String name, boolean hasError) {
-        return Infrastructure.isNetworkStep(name) || (!hasError && Infrastructure.isPoolStep(name));
     }
 
     public Sidecars sidecars() {

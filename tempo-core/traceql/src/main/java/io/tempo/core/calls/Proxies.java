@@ -18,7 +18,8 @@ import java.util.stream.Stream;
 
 /**
  * Finds the {@link ProxyRole} of the spans of a table. It follows from the span alone, so it is the
- * same in each fragment of a split trace. Not thread-safe.
+ * same in each fragment of a split trace. A name is weak evidence, so a {@link ProxyRole#GATEWAY}
+ * loses its name only if the trace shows that it passed the request on. Not thread-safe.
  */
 public final class Proxies {
 
@@ -117,7 +118,7 @@ public final class Proxies {
     }
 
     /** As {@link #roleOf}, without reading the span's name, which only tells gateways. */
-    ProxyRole ofProcess(int span) {
+    public ProxyRole ofProcess(int span) {
         ProxyRole node = ROLES.get(byNode.applyAsInt(span));
         ProxyRole own =
                 node != ProxyRole.NONE ? node : ROLES.get(byService.applyAsInt(resources[span]));

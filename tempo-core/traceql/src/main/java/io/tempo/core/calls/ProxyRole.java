@@ -4,7 +4,7 @@ package io.tempo.core.calls;
 public enum ProxyRole {
     /** It is an application. */
     NONE,
-    /** It passes requests on, as an ingress does, and is a service of its own. */
+    /** It may pass requests on, as an ingress does, and is a service of its own. */
     GATEWAY,
     /** It is a sidecar, and the span does not tell its direction. */
     SIDECAR,

@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 /** The spans of a table. Columns are read when they are first needed. Not thread-safe. */
 final class TableCallSpans implements CallSpans {
 
-    private static final byte CALL = 1;
-    private static final byte STEP = 2;
+    /** Bounds the search for a call above a span, also if parents form a cycle. */
+    private static final int MAX_DEPTH = 16;
 
     /** A span with one of these attributes is a call, even if it is named like a step. */
     private static final List<String> OF_CALLS =
@@ -43,8 +43,8 @@ final class TableCallSpans implements CallSpans {
     private StringColumn names;
     private IntUnaryOperator protocols;
 
-    /** Two entries for each name, for spans without and with an error; 0 until it is needed. */
-    private byte[] steps;
+    /** Two entries for each name, for spans without and with an error; null until it is needed. */
+    private CallStep[] steps;
 
     TableCallSpans(TraceTable table) {
         this.table = table;
@@ -96,18 +96,50 @@ final class TableCallSpans implements CallSpans {
 
     @Override
     public boolean isStep(int span) {
+        return switch (stepOf(span)) {
+            case NONE -> false;
+            case CERTAIN -> true;
+            case CONNECTION -> isWithinCall(span) || isOfPool(span);
+        };
+    }
+
+    private boolean isOfPool(int span) {
+        return outcome(span) == SpanOutcome.OK && targets().isDatabase(span);
+    }
+
+    private boolean isWithinCall(int span) {
+        int[] parents = parents();
+        int above = parents[span];
+        for (int depth = 0;
+                depth < MAX_DEPTH
+                        && above >= 0
+                        && !is(above, SpanKind.SERVER)
+                        && !is(above, SpanKind.CONSUMER)
+                        && !entersService(span, above);
+                depth++, above = parents[above]) {
+            if ((is(above, SpanKind.CLIENT) || is(above, SpanKind.PRODUCER))
+                    && namesTarget(above)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private CallStep stepOf(int span) {
         if (names == null) {
             names = table.strings(StringField.SPAN_NAME);
-            steps = new byte[2 * names.strings().size()];
+            steps = new CallStep[2 * names.strings().size()];
             protocols = new NameList().attribute(table, AttributeScope.SPAN, OF_CALLS, _ -> "call");
         }
         int name = names.ids()[span];
         boolean hasError = outcome(span) != SpanOutcome.OK;
         int at = 2 * name + (hasError ? 1 : 0);
-        if (steps[at] == 0) {
-            steps[at] = Calls.isStep(names.strings().text(name), hasError) ? STEP : CALL;
+        if (steps[at] == null) {
+            steps[at] = CallStep.of(names.strings().text(name), hasError);
         }
-        return steps[at] == STEP && protocols.applyAsInt(span) == NameList.NONE;
+        return steps[at] != CallStep.NONE && protocols.applyAsInt(span) == NameList.NONE
+                ? steps[at]
+                : CallStep.NONE;
     }
 
     @Override

@@ -60,4 +60,8 @@ final class TargetReader {
     ByteStrings texts() {
         return names.strings();
     }
+
+    boolean isDatabase(int span) {
+        return dependencies.isDatabase(span);
+    }
 }

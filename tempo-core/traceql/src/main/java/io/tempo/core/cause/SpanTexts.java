@@ -13,6 +13,7 @@ import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.Conventions;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.names.Dependencies;
+import io.tempo.core.names.GraphQlOperations;
 import io.tempo.core.names.NameList;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.names.ServiceNamer;
@@ -79,6 +80,8 @@ final class SpanTexts {
 
     private static final String GRPC = "gRPC";
 
+    private static final List<String> GRAPHQL_TYPE = List.of(Conventions.GRAPHQL_TYPE);
+
     private static final Pattern WORK_FAILED =
             Pattern.compile(
                     "(?i)((job|task|message|request|workflow|processing)["
@@ -90,6 +93,7 @@ final class SpanTexts {
     private Texts names;
     private Background background;
     private Proxies proxies;
+    private GraphQlOperations graphQl;
     private SpanWeights weights;
     private ServiceNamer services;
     private OperationNamer operations;
@@ -274,10 +278,31 @@ final class SpanTexts {
     }
 
     ProxyRole proxyRole(int span) {
+        return proxies().roleOf(span);
+    }
+
+    /** Whether more than its name says that a span is a proxy's. */
+    boolean isProxyProcess(int span) {
+        return proxies().ofProcess(span) != ProxyRole.NONE;
+    }
+
+    private Proxies proxies() {
         if (proxies == null) {
             proxies = new Proxies(table);
         }
-        return proxies.roleOf(span);
+        return proxies;
+    }
+
+    /** The GraphQL operation that a server span executes; {@link SpanTree#NONE} without one. */
+    int graphQlOperation(int span) {
+        if (graphQl == null) {
+            graphQl = new GraphQlOperations(table);
+        }
+        return graphQl.operationOf(span);
+    }
+
+    boolean isGraphQl(int span) {
+        return ofSpan(span, GRAPHQL_TYPE).isPresent();
     }
 
     boolean isBackground(int trace) {

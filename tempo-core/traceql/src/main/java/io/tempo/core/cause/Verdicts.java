@@ -108,12 +108,13 @@ public final class Verdicts {
 
     /**
      * The position within its trace of the span that names a request whose root is a proxy's, or
-     * only an HTTP method; -1 if there is none.
+     * only an HTTP method. It is the root if that did not pass the request on, and -1 if the trace
+     * does not tell.
      */
     public int namingSpanOf(int trace) {
         SpanTree tree = SpanTree.forestOf(table, trace);
         int span =
-                tree.roots().length == 0 ? SpanTree.NONE : RequestName.spanBelowRoot(tree, texts);
+                tree.roots().length == 0 ? SpanTree.NONE : RequestName.applicationSpan(tree, texts);
         return span == SpanTree.NONE ? -1 : span - table.traceSpanStart()[trace];
     }
 

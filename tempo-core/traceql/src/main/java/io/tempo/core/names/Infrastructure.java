@@ -5,11 +5,12 @@ import io.tempo.core.model.Conventions;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * How health checks, proxies, sidecars and connection pools show in spans. The semantic conventions
- * mark none of them, so this is the one table of the products that are recognized. Thread-safe.
+ * mark none of them, so this is the one table of the products that are recognized. A name alone is
+ * weak evidence, so most rules also need the span's attributes or its place in the trace.
+ * Thread-safe.
  *
  * <p>Indexes store what follows from it. A change needs a new marker in {@code NamingRules}.
  */
@@ -25,36 +26,37 @@ public final class Infrastructure {
     /** The span attribute in which Linkerd has {@code inbound} or {@code outbound}. */
     public static final List<String> DIRECTION = List.of("direction");
 
-    /** The most common paths of {@link #isProbePath}. */
-    public static final List<String> USUAL_PROBE_PATHS =
-            Stream.of("health healthz healthcheck ready readyz live livez ping metrics".split(" "))
-                    .map(word -> "/" + word)
-                    .toList();
-
     private static final Pattern PROBE_AGENT =
             Pattern.compile(
-                    "(?i)^(kube-probe|GoogleHC|Envoy/HC|Prometheus/|vm_?(promscrape|agent)"
-                            + "|GrafanaAgent|Alloy/|otelcol|Blackbox.Exporter|Datadog Agent"
-                            + "|Edge Health Probe|Load Balancer Agent|AlwaysOn|Uptime-Kuma"
-                            + "|GoogleStackdriverMonitoring|grpc.health.probe)"
-                            + "|health.?check|UptimeRobot|Pingdom");
+                    "(?i)^(kube-probe|GoogleHC|Envoy/HC|Prometheus(?=/)|vm_?(promscrape|agent)"
+                            + "|GrafanaAgent|Alloy(?=/)|otelcol|Blackbox.Exporter|Datadog Agent"
+                            + "|Edge Health Probe|Load Balancer Agent|AlwaysOn$|Uptime-Kuma"
+                            + "|GoogleStackdriverMonitoring|grpc.health.probe|ELB-HealthChecker"
+                            + "|Consul Health Check|Amazon-Route53-Health-Check)(?![a-z])"
+                            + "|UptimeRobot|Pingdom");
 
-    /** Words that applications also use, as in {@code /patients/7/health}, need a known prefix. */
+    /** Programs that both health checks and users run. Proxies write a dash for no agent. */
+    private static final Pattern TOOL_AGENT =
+            Pattern.compile(
+                    "(?i)(curl|wget|busybox|httpie|go-http-client|python-(urllib3?|requests|httpx))"
+                            + "([/ ].*)?|[\\w .-]*health.?check[\\w.-]*(/[\\d.]+)?|-?");
+
+    /** Words that applications use for other things, such as {@code live}, need a known prefix. */
     private static final Pattern PROBE_PATH =
             Pattern.compile(
-                    "(?i)((/[^/]+){0,8}/(_?healthz|readyz|livez|startupz|(actuator|q)/health)"
-                            + "(/[^/]+){0,2}"
-                            + "|(/[^/]+)?/actuator/prometheus|/app-health/[^/]+/[^/]+"
+                    "(?i)((/[\\w.-]+){0,8}/((_?healthz|readyz|livez|startupz|(actuator|q)/health)"
+                            + "(/[^/]+){0,2}|actuator/prometheus"
+                            + "|_{0,2}health([-_]?check)?_{0,2}"
+                            + "(/(live(ness)?|alive|ready|readiness|start(up|ed)|check))?)"
                             + "|(/(api|v\\d+|internal|manage(ment)?|_|-)){0,3}"
-                            + "/_{0,2}(health(y|[-_]?check)?|readiness|liveness)_{0,2}"
-                            + "(/(live(ness)?|alive|ready|readiness|start(up|ed)|check))?"
-                            + "|(/(internal|manage(ment)?|q|_|-))?/(ready|a?live|ping|up|metrics)"
-                            + "|/stats/prometheus)/?");
+                            + "/_{0,2}(healthy|readiness|liveness)_{0,2}"
+                            + "|(/(internal|manage(ment)?|q|_|-))?/(ready|a?live|ping|up|metrics))"
+                            + "/?");
 
     private static final Pattern PROBE_RPC = Pattern.compile("grpc\\.health\\.v1\\.Health[./]");
 
     private static final Pattern WRITING_METHOD =
-            Pattern.compile("(HTTP )?(POST|PUT|PATCH|DELETE)\\b");
+            Pattern.compile("(?i)(HTTP )?(POST|PUT|PATCH|DELETE)\\b");
 
     private static final Pattern SIDECAR_SERVICE =
             Pattern.compile(
@@ -65,7 +67,7 @@ public final class Infrastructure {
     private static final Pattern PROXY_SERVICE =
             Pattern.compile(
                     "(?i)(^|[-_.:])(nginx|openresty|envoy|traefik|haproxy|kong|caddy|apisix|httpd"
-                            + "|tyk|contour|emissary|varnish|yarp|ingress(gateway)?)"
+                            + "|tyk|varnish|ingressgateway)"
                             + "($|[-_.:])");
 
     /** The names that proxies give to all requests of a listener or a location. */
@@ -85,18 +87,23 @@ public final class Infrastructure {
                     "outbound([|:]|$)|.*\\.consul$|cds_egress_|(Passthrough|BlackHole)Cluster");
 
     /** Of Node.js, Go's httptrace, .NET and Kong. */
+    private static final Pattern LOOK_UP =
+            Pattern.compile("(?i)dns[. ](lookup|resolve)\\w*( .*)?|(http|kong)\\.dns");
+
     private static final Pattern NETWORK_STEP =
             Pattern.compile(
-                    "(?i)(dns|tcp|tls|ipc|socket)[. ](client )?(lookup|resolve|connect|handshake).*"
-                            + "|http\\.(getconn|dns|connect|tls|headers|send|receive)|kong\\.dns"
+                    "(?i)(tcp|tls|ipc|socket)[. ](client )?(connect|handshake)( .*)?"
+                            + "|http\\.(getconn|connect|tls|headers|send|receive)"
                             + "|HTTP (wait_for_connection|connection_setup).*");
 
-    /** Of pg, ioredis, SQLAlchemy, JDBC, datasource-micrometer, otelsql, pgx, go-redis, Prisma. */
+    /** Of pg, JDBC, datasource-micrometer, otelsql and pgx, which may not name the database. */
     private static final Pattern POOL_STEP =
             Pattern.compile(
-                    "([\\w.:-]*[.:-])?((re)?connect(ion)?|getConnection|dial|pool\\.acquire)"
-                            + "|CONNECT|result-set"
-                            + "|sql\\.(rows|conn\\.(reset_session|prepare|ping))");
+                    "pg-pool\\.connect|\\w*DataSource\\.getConnection|pool\\.acquire|result-set"
+                        + "|sql\\.(rows|connector\\.connect|conn\\.(reset_session|prepare|ping))");
+
+    private static final Pattern CONNECT =
+            Pattern.compile("([\\w.:-]*[.:-])?((re)?connect(ion)?|getConnection|dial)|CONNECT");
 
     private Infrastructure() {}
 
@@ -105,20 +112,30 @@ public final class Infrastructure {
         return PROBE_AGENT.matcher(userAgent).find();
     }
 
-    /** Whether a path, a route or a URL is a usual one of health checks or of metrics. */
+    /** Whether a user agent is that of a general tool, such as curl, or stands for none. */
+    public static boolean isToolAgent(String userAgent) {
+        return TOOL_AGENT.matcher(userAgent).matches();
+    }
+
+    /**
+     * Whether a path, a route or a URL is a usual one of health checks or of metrics. One that has
+     * a parameter or an ID before that word, as {@code /patients/7/health} does, is not.
+     */
     public static boolean isProbePath(String target) {
         Matcher url = Conventions.URL_PARTS.matcher(target);
         int query = target.indexOf('?');
         String path =
                 url.lookingAt() ? url.group(2) : query < 0 ? target : target.substring(0, query);
-        return PROBE_PATH.matcher(path.startsWith("/") ? path : "/" + path).matches();
+        return PROBE_PATH.matcher(path.startsWith("/") ? path : "/" + path).matches()
+                && !MessageNormalizer.ofWords(path).contains(Ids.MASK);
     }
 
     /** Whether the name of a span or operation has such a path, or is gRPC's health check. */
     public static boolean isProbeName(String name) {
         String path = name.substring(name.lastIndexOf(' ') + 1);
         return isHealthRpc(name)
-                || ((name.startsWith("GET ") || name.contains("/")) && isProbePath(path));
+                || ((name.regionMatches(true, 0, "GET ", 0, 4) || name.contains("/"))
+                        && isProbePath(path));
     }
 
     /** Whether a name or a path is that of gRPC's health check. */
@@ -176,13 +193,23 @@ public final class Infrastructure {
         return OUTBOUND.matcher(value).lookingAt();
     }
 
-    /** Whether a client span of this name resolves a host, or is another phase of a call. */
+    /** Whether a client span of this name resolves a host. */
+    public static boolean isLookUp(String name) {
+        return LOOK_UP.matcher(name).matches();
+    }
+
+    /** Whether a client span of this name may be a phase of a call, such as its TLS handshake. */
     public static boolean isNetworkStep(String name) {
         return NETWORK_STEP.matcher(name).matches();
     }
 
-    /** Whether a client span of this name gets a connection, or otherwise only serves a query. */
+    /** Whether a client span of this name gets a pooled connection, or only serves a query. */
     public static boolean isPoolStep(String name) {
         return POOL_STEP.matcher(name).matches();
+    }
+
+    /** Whether the name of a client span says that it opens a connection, to whatever it is. */
+    public static boolean isConnect(String name) {
+        return CONNECT.matcher(name).matches();
     }
 }

@@ -28,13 +28,25 @@ public final class MessageNormalizer {
 
     /**
      * Matches input that a message quotes: a quoted word after a colon or an equals sign at the
-     * message's end, or the value in {@code (key)=(value)}. Other quotes are mostly around a name,
-     * which should stay.
+     * message's end, in the quotation marks of any language, or the value in {@code (key)=(value)}.
+     * Other quotes are mostly around a name, which should stay.
      */
     private static final Pattern INPUT =
             Pattern.compile(
-                    "(?<=[:=]"
-                        + " ?)(?:\"[^\"\\s]{1,80}\"|'[^'\\s]{1,80}')(?=[.)]?$)|(?<=\\)=)\\([^()]{1,80}\\)");
+                    "(?<=[:=][ \u00a0]?)(?:\"[^\"\\s]{1,80}\"|'[^'\\s]{1,80}'"
+                            + "|[«»„“‘‚‹›「]\\h?[^«»“”‘’‹›」\\h\\v]{1,80}\\h?[«»“”‘’‹›」])(?=[.)]?$)"
+                            + "|(?<=\\)=)\\([^()]{1,80}\\)");
+
+    /**
+     * Matches an IPv6 address with its zone, or a MAC address. Without brackets, a port looks like
+     * one more group. It needs a digit, since names in C++ and Rust have two colons too.
+     */
+    private static final Pattern IPV6_ADDRESS =
+            Pattern.compile(
+                    "(?i)(?<!\\w|::)(?=[a-f:]{0,39}+\\d)"
+                            + "(?:(?:[\\da-f]{1,4}+:){0,7}(?:[\\da-f]{1,4}+)?::(?:[\\da-f]{1,5}+"
+                            + "(?::[\\da-f]{1,5}+){0,7})?|[\\da-f]{1,4}+(?::[\\da-f]{1,5}+){5,8})"
+                            + "(?:\\.\\d{1,3}+){0,3}(?:%\\w{1,16}+)?(?!\\w|::)");
 
     /** Matches a statement that a framework appends to the database's message, with its values. */
     private static final Pattern STATEMENT = Pattern.compile("(?s)(?<=[ (]SQL: ).+?(?=\\)?$)");
@@ -84,7 +96,11 @@ public final class MessageNormalizer {
      */
     public static String ofMessage(String message) {
         String withoutSql = STATEMENT.matcher(message).replaceFirst(VALUE);
-        return WORD.matcher(INPUT.matcher(withoutSql).replaceAll(VALUE))
+        String masked = INPUT.matcher(withoutSql).replaceAll(VALUE);
+        if (masked.indexOf(':') != masked.lastIndexOf(':')) {
+            masked = IPV6_ADDRESS.matcher(masked).replaceAll(VALUE);
+        }
+        return WORD.matcher(masked)
                 .replaceAll(
                         word -> {
                             String text = word.group(1);
@@ -96,6 +112,12 @@ public final class MessageNormalizer {
                             }
                             return DECIMAL.matcher(text).matches() ? NUMBER : ID;
                         });
+    }
+
+    /** Whether a text has an IPv6 address, or quotation marks other than those of ASCII. */
+    public static boolean hasAddressOrForeignQuotes(String text) {
+        return text.chars().anyMatch(c -> "«»“”‘’‹›」".indexOf(c) >= 0)
+                || IPV6_ADDRESS.matcher(text).find();
     }
 
     private static boolean marksAnId(int c) {

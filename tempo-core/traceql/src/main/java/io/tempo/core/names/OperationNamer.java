@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.IntBinaryOperator;
 import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
@@ -33,6 +34,8 @@ import java.util.stream.Stream;
  *   <li>A server span whose name is only an HTTP method also gets its route, or else the longest
  *       route of the spans that handle the request below it.
  *   <li>A span that Express names only "request handler" gets its route.
+ *   <li>A GraphQL operation whose span has only a general name, such as "query", gets its type and
+ *       its own name.
  *   <li>Any other span has its {@linkplain MessageNormalizer#ofName masked} name. What has few
  *       values by the semantic conventions, such as a model or a {@linkplain Routes route}, is not
  *       masked.
@@ -72,6 +75,9 @@ public final class OperationNamer {
 
     private static final String HANDLER = "request handler";
 
+    private static final Pattern GRAPHQL_OPERATION =
+            Pattern.compile("(?i)(graphql[. ])?(query|mutation|subscription|execute|operation)");
+
     /** Separates the values of several attributes when they are joined into one text. */
     private static final String SEPARATOR = "\0";
 
@@ -87,7 +93,9 @@ public final class OperationNamer {
     private final int[] sentNames;
     private final IntUnaryOperator maskedNames;
     private final IntUnaryOperator methods;
-    private final IntUnaryOperator handlers;
+    private final IntUnaryOperator generalNames;
+    private final IntUnaryOperator graphQlTypes;
+    private final IntUnaryOperator graphQlNames;
     private final IntUnaryOperator systems;
     private final IntUnaryOperator statements;
     private final IntUnaryOperator statementsByWords;
@@ -138,7 +146,15 @@ public final class OperationNamer {
                                 !names.text(maskedNames.applyAsInt(position))
                                         .equals(sent.strings().text(position)));
         methods = names.mapping(sent.strings(), name -> isOnlyMethod(name) ? name : "");
-        handlers = names.mapping(sent.strings(), name -> name.equals(HANDLER) ? name : "");
+        generalNames =
+                names.mapping(
+                        sent.strings(),
+                        name -> name.equals(HANDLER) || isGeneralGraphQlName(name) ? name : "");
+        graphQlTypes =
+                attribute(
+                        List.of(Conventions.GRAPHQL_TYPE),
+                        type -> MessageNormalizer.ofName(type.toLowerCase(Locale.ROOT)));
+        graphQlNames = attribute(List.of(Conventions.GRAPHQL_NAME), MessageNormalizer::ofName);
         systems = attribute(Conventions.DATABASE_SYSTEM, Systems::nameOf);
         statements = attribute(Conventions.STATEMENT, Statements::nameOf);
         statementsByWords =
@@ -216,6 +232,14 @@ public final class OperationNamer {
         return ONLY_METHOD.matcher(name).matches();
     }
 
+    private static boolean isGeneralGraphQlName(String name) {
+        // Most names fail the first test, which allocates nothing.
+        return name.length() <= "graphql.subscription".length()
+                && !name.isEmpty()
+                && "gqmseoGQMSEO".indexOf(name.charAt(0)) >= 0
+                && GRAPHQL_OPERATION.matcher(name).matches();
+    }
+
     /** The TraceQL conditions for the spans of an operation, by the service's full name. */
     public static String condition(String service, String operation) {
         return ServiceNamer.condition(service)
@@ -242,10 +266,10 @@ public final class OperationNamer {
         if (kinds[span] != SpanKind.SERVER.code()) {
             int statement = statement(span);
             if (statement == NONE) {
-                int handler = handlers.applyAsInt(sentNames[span]);
-                return handler == NONE
-                        ? maskedName(span)
-                        : withRoute.applyAsInt(handler, routes.applyAsInt(span));
+                int general = generalNames.applyAsInt(sentNames[span]);
+                return names.text(general).equals(HANDLER)
+                        ? withRoute.applyAsInt(general, routes.applyAsInt(span))
+                        : maskedName(span);
             }
             if (!lacksTable.test(statement)) {
                 return statement;
@@ -274,6 +298,11 @@ public final class OperationNamer {
      * attributes whose values must stay in the name are read only if anything was replaced.
      */
     private int maskedName(int span) {
+        if (generalNames.applyAsInt(sentNames[span]) != NONE
+                && graphQlTypes.applyAsInt(span) != NONE) {
+            return withRoute.applyAsInt(
+                    graphQlTypes.applyAsInt(span), graphQlNames.applyAsInt(span));
+        }
         int masked = maskedNames.applyAsInt(sentNames[span]);
         if (!isChanged.test(sentNames[span])) {
             return masked;

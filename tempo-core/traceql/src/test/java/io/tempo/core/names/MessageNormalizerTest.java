@@ -143,4 +143,45 @@ class MessageNormalizerTest {
                     .hasSizeLessThanOrEqualTo(200);
         }
     }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiterString = "->",
+            quoteCharacter = '§',
+            textBlock =
+                    """
+                    dial tcp [2001:db8:41c:7e01:a3f2::e]:8080: refused -> dial tcp [<value>]:<n>: refused
+                    connect ECONNREFUSED ::1:5432 -> connect ECONNREFUSED <value>
+                    no route to fd00::b:50051: down -> no route to <value>: down
+                    no route to fd00:a::. -> no route to <value>.
+                    refused: /2001:db8:0:0:0:0:a:b:8080 -> refused: /<value>
+                    peer [fe80::a%eth0] or ::ffff:10.0.0.7 left -> peer [<value>] or <value> left
+                    Eingabesyntax für Typ integer: »zwölf« -> Eingabesyntax für Typ integer: <value>
+                    invalide pour le type integer : « douze » -> invalide pour le type integer : <value>
+                    invalid input: “twelve” -> invalid input: <value>
+                    """)
+    void addressesAndQuotedInputAreMasked(String message, String masked) {
+        assertThat(MessageNormalizer.ofMessage(message)).isEqualTo(masked);
+        assertThat(MessageNormalizer.hasAddressOrForeignQuotes(message)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "std::bad_alloc in Face::add",
+                "Db::add failed in cafe::feed",
+                "syntax error at ::",
+                "Relation »orders« existiert nicht",
+                "la relation « orders » n'existe pas",
+                "Fehler: »keine freie Verbindung«"
+            })
+    void namesThatResembleAddressesOrInputStay(String message) {
+        assertThat(MessageNormalizer.ofMessage(message)).isEqualTo(message);
+    }
+
+    @Test
+    void timesAndCastsAreNoAddresses() {
+        assertThat(MessageNormalizer.ofMessage("at 12:30:45 in a.js:10:5, 7::date"))
+                .isEqualTo("at <n>:<n>:<n> in a.js:<n>:<n>, <n>::date");
+    }
 }

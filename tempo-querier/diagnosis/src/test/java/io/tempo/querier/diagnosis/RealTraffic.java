@@ -3,9 +3,10 @@ package io.tempo.querier.diagnosis;
 import static io.tempo.querier.diagnosis.SpanSource.Call.client;
 import static io.tempo.querier.diagnosis.SpanSource.Call.server;
 
+import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 
-/** The spans of probes, proxies and pools, as their products send them. */
+/** The spans of probes, proxies, pools and GraphQL servers, as their products send them. */
 public final class RealTraffic {
 
     private RealTraffic() {}
@@ -48,5 +49,23 @@ public final class RealTraffic {
 
     public static Call query(String service) {
         return client(service, 1).named("SELECT").with("db.system", "postgresql");
+    }
+
+    /** A request for one GraphQL operation, which fails unless the error is "". */
+    public static Call graphQl(String type, String name, String error) {
+        return graphQl(operation(type, name, 1).failing(error));
+    }
+
+    public static Call graphQl(Call... operations) {
+        return server("api", 1, operations).named("POST /graphql").ok();
+    }
+
+    /** The span is named only by its type, as the semantic conventions recommend. */
+    public static Call operation(String type, String name, double millis) {
+        return server("api", millis)
+                .named(type)
+                .with(span -> span.setKind(SpanKind.SPAN_KIND_INTERNAL))
+                .with("graphql.operation.type", type)
+                .with("graphql.operation.name", name);
     }
 }

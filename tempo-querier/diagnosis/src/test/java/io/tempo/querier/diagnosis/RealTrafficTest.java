@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis;
 
 import static io.tempo.querier.diagnosis.RealTraffic.checkout;
+import static io.tempo.querier.diagnosis.RealTraffic.graphQl;
 import static io.tempo.querier.diagnosis.RealTraffic.ingress;
 import static io.tempo.querier.diagnosis.RealTraffic.istio;
 import static io.tempo.querier.diagnosis.RealTraffic.linkerd;
@@ -39,6 +40,7 @@ import java.util.stream.Stream;
 class RealTrafficTest {
 
     private static final DiagnosisFilter ALL = DiagnosisFilter.of("", 1000, 1100);
+    private static final String AGENT = "user_agent.original";
     private static final int MINUTES = 30;
     private static final Call BASKET = server("shop", 5).named("GET /basket");
 
@@ -51,6 +53,11 @@ class RealTrafficTest {
                 probe("shop", client("shop", 1, server("stock", 1).failing("not ready"))),
                 server("shop", 1).named("GET /actuator/health/readiness"),
                 server("shop", 1).named("GET").with("url.path", "/metrics"),
+                server("shop", 1).named("GET /shop/health").with(AGENT, "Wget/1.21.4"),
+                server("shop", 1).named("http get /a/b/health"),
+                server("shop", 1).named("GET /ready").with(AGENT, "curl/8.5.0"),
+                server("shop", 1).named("/").with("url.path", "/healthz"),
+                server("shop", 1).named("grpc.health.v1.Health/Check").with(AGENT, "grpc-go/1.72"),
                 server("shop", 1).named("grpc.health.v1.Health/Check"),
                 server("shop", 1).named("/grpc.health.v1.Health/Check").with("http.method", "POST"),
                 server("shop", 1).named("POST /grpc.health.v1.Health/Check"),
@@ -72,6 +79,15 @@ class RealTrafficTest {
                         .named("GET /cart"),
                 server("shop", 1).named("GET /patients/{id}/health"),
                 server("shop", 1).named("POST /metrics"),
+                server("shop", 1).named("http post /metrics"),
+                server("shop", 1).named("/metrics").with("http.method", "put"),
+                server("shop", 1).named("GET /metrics").with(AGENT, "okhttp/4.12.0"),
+                server("shop", 1).named("GET /health").with(AGENT, "Dart/3.4 (dart:io)"),
+                server("shop", 1).named("GET /steps").with(AGENT, "HealthCheck/2 CFNetwork/1490"),
+                server("shop", 1).named("GET /cart").with(AGENT, "curl/8.5.0"),
+                server("shop", 1).named("GET /topics/*").with("url.path", "/topics/health"),
+                ingress(server("shop", 1).named("GET /live").failing("down"))
+                        .with(AGENT, "okhttp/4.12.0"),
                 server("shop", 1).named("/metrics").with("http.method", "POST"),
                 server("shop", 1)
                         .named("logs.Pusher/Push")
@@ -257,6 +273,35 @@ class RealTrafficTest {
                                                 .with("upstream_cluster", "PassthroughCluster"))
                                 .with("server.address", "bank"),
                         "web > external:bank: 0 of 4"),
+                map(to("prices", "ws.connect"), "web > external:prices: 0 of 4"),
+                map(to("prices", "dial"), "web > external:prices: 0 of 4"),
+                map(to("printer", "tcp.connect"), "web > external:printer: 0 of 4"),
+                map(to("mail", "http.send"), "web > external:mail: 0 of 4"),
+                map(
+                        client("web", 1, to("prices", "ws.connect")).named("subscribe"),
+                        "web > external:prices: 0 of 4"),
+                map(
+                        client("web", 1, to("bank", "tcp.connect")).with("server.address", "bank"),
+                        "web > external:bank: 0 of 4"),
+                Arguments.of(
+                        server("web", 1, query("web").named("connect"), query("web")),
+                        List.of("web > database:postgresql: 0 of 4")),
+                Arguments.of(
+                        server("web", 1, client("web", 1, server("orders", 1, query("orders"))))
+                                .with("SampleRate", "10"),
+                        List.of("orders > database:postgresql: 0 of 40", "web > orders: 0 of 40")),
+                Arguments.of(
+                        server("web", 1, query("web").with("SampleRate", "1"))
+                                .with("SampleRate", "10"),
+                        List.of("web > database:postgresql: 0 of 4")),
+                Arguments.of(
+                        server("web", 1, query("web").with("SampleRate", "2"))
+                                .with("SampleRate", "10"),
+                        List.of("web > database:postgresql: 0 of 8")),
+                // Only the root's rate is that of the trace.
+                map(
+                        client("web", 1, query("web")).with("SampleRate", "10"),
+                        "web > database:postgresql: 0 of 4"),
                 map(checkout("web").failing("timeout"), "web > database:postgresql: 4 of 4"),
                 map(
                         client("web", 1)
@@ -278,6 +323,10 @@ class RealTrafficTest {
 
     private static Arguments map(Call call, String... edges) {
         return Arguments.of(server("web", 1, call), List.of(edges));
+    }
+
+    private static Call to(String host, String name) {
+        return client("web", 1).named(name).with("server.address", host);
     }
 
     private static Call jaeger(Call root) {
@@ -310,7 +359,56 @@ class RealTrafficTest {
                 Arguments.of(
                         ingress(auth, client("nginx", 1, failed).failing("500")),
                         "shop in GET /basket"),
-                Arguments.of(server("edge", 1, failed).named("GET /api/*"), "shop in GET /basket"),
+                Arguments.of(at("edge", "GET /*", "/api/basket", failed), "shop in GET /basket"),
+                Arguments.of(
+                        at("nginx", "/", "/shop/basket", get("nginx", "/v2/basket", failed)),
+                        "shop in GET /basket"),
+                Arguments.of(
+                        at(
+                                "nginx",
+                                "/",
+                                "/basket",
+                                get("nginx", "/basket", failed),
+                                get("nginx", "/audit", server("audit", 1).named("GET /audit"))),
+                        "shop in GET /basket"),
+                Arguments.of(
+                        at(
+                                "nginx",
+                                "/",
+                                "/orders/17",
+                                at("shop", "GET /orders/*", "/orders/17", session("shop"))
+                                        .failing("no")),
+                        "shop in GET /orders/*"),
+                Arguments.of(ingress(graphQl("mutation", "Pay", "no")), "nginx in mutation Pay"),
+                Arguments.of(graphQl("mutation", "Pay", "no"), "api in mutation Pay"),
+                // These call a service, but handle their requests themselves.
+                Arguments.of(
+                        at("web", "GET /orders/*", "/orders/17", session("web")),
+                        "web in GET /orders/*"),
+                Arguments.of(
+                        server("web", 1, session("web")).named("GET /orders/*"),
+                        "web in GET /orders/*"),
+                Arguments.of(
+                        at(
+                                "web",
+                                "GET /orders/*",
+                                "/orders/17",
+                                get(
+                                        "web",
+                                        "/stock/17",
+                                        server("stock", 1).named("GET /stock/{id}"))),
+                        "web in GET /orders/*"),
+                Arguments.of(at("web", "GET /*", "/orders/17", session("web")), "web in GET /*"),
+                Arguments.of(server("web", 1, session("web")).named("/"), "web in /"),
+                Arguments.of(at("web", "GET", "/orders/17", session("web")), "web in GET"),
+                Arguments.of(at("nginx", "/", "/basket", session("nginx")), "nginx in /"),
+                Arguments.of(
+                        server("envoy-orders", 1, session("envoy-orders"))
+                                .named("shop.Orders/Push"),
+                        "envoy-orders in shop.Orders/Push"),
+                Arguments.of(
+                        server("kong-sync", 1, session("kong-sync")).named("copy users"),
+                        "kong-sync in copy users"),
                 Arguments.of(
                         ingress(linkerdProxy("outbound", linkerdProxy("inbound", failed))),
                         "nginx in GET /basket"),
@@ -324,6 +422,59 @@ class RealTrafficTest {
                         server("edge", 1, failed).named("/").with("url.path", "/basket"),
                         "shop in GET /basket"),
                 Arguments.of(server("web", 1, failed).named("GET /"), "shop in GET /"));
+    }
+
+    private static Call at(String service, String name, String path, Call... calls) {
+        return server(service, 1, calls).named(name).with("url.path", path);
+    }
+
+    private static Call get(String service, String path, Call callee) {
+        return client(service, 1, callee.with("url.path", path))
+                .with("url.full", "http://callee" + path);
+    }
+
+    private static Call session(String caller) {
+        return get(caller, "/session", server("accounts", 1).named("GET /session"));
+    }
+
+    @Test
+    void aRequestThatIsPassedOnWithoutItsPrefixIsNamedByItsCallee() throws Exception {
+        Call root = at("edge", "GET /api/*", "/api/basket", BASKET.failing("no")).failing("502");
+
+        assertThat(errors(root, _ -> 0))
+                .flatMap(ErrorReport.Group::roots)
+                .extracting(ErrorReport.Root::operation)
+                .containsExactly("GET /basket");
+    }
+
+    @Test
+    void aRootThatIsAloneInItsBlockKeepsItsRoute() throws Exception {
+        Call root = at("web", "GET /orders/*", "/orders/17", session("web")).failing("no");
+
+        assertThat(errors(root, one -> one.getScopeSpans(0).getSpans(0).getParentSpanId().size()))
+                .flatMap(ErrorReport.Group::roots)
+                .extracting(ErrorReport.Root::operation)
+                .containsExactly("GET /orders/*");
+    }
+
+    @Test
+    void simultaneousIncidentsDoNotShareTheErrorsOfProbes() throws Exception {
+        Random random = new Random(1);
+        for (int second = 0; second < 60 * MINUTES; second++) {
+            String route = List.of("GET /cart", "GET /item", "GET /health").get(random.nextInt(3));
+            String error = second >= 1200 && second < 1500 ? "pool is empty" : "";
+            Call load = server(random.nextBoolean() ? "cart" : "stock", 1).failing(error);
+            source.add(1200 + second, 1, server("web", 1, load).named(route).failing(error));
+        }
+        source.inBlocks(
+                one ->
+                        one.getScopeSpans(0).getSpans(0).getParentSpanId().isEmpty()
+                                        || random.nextInt(10) > 0
+                                ? 0
+                                : 1);
+
+        assertThat(incidents().stream().mapToLong(one -> one.impact().requests()).sum())
+                .isBetween(290L, 300L);
     }
 
     @ParameterizedTest(name = "{1}")

@@ -52,6 +52,13 @@ final class Dictionary {
     /** The {@link ProxyRole} is in the three bits from this one. */
     private static final int PROXY_SHIFT = 7;
 
+    /** The {@link SpanDimensions.Protocol} is in the two bits from this one. */
+    private static final int PROTOCOL_SHIFT = 10;
+
+    private static final int UNSAMPLED = 1 << 12;
+
+    private static final List<SpanDimensions.Protocol> PROTOCOLS =
+            List.of(SpanDimensions.Protocol.values());
     private static final List<ProxyRole> ROLES = List.of(ProxyRole.values());
 
     private static final List<SpanKind> KINDS = List.of(SpanKind.values());
@@ -154,9 +161,11 @@ final class Dictionary {
                         text(spanTypes.getInt(VERSION, row))),
                 Double.longBitsToDouble(spanTypes.get(ADJUSTED_COUNT, row)),
                 (flags & WEIGHT_OF_TRACE) != 0,
+                (flags & UNSAMPLED) != 0,
                 (flags & PROBE) != 0,
                 ROLES.get((flags >> PROXY_SHIFT) & 7),
-                (flags & SKIPPED_SIDECAR) != 0);
+                (flags & SKIPPED_SIDECAR) != 0,
+                PROTOCOLS.get((flags >> PROTOCOL_SHIFT) & 3));
     }
 
     private ErrorType decodeErrorType(int number) {
@@ -270,6 +279,8 @@ final class Dictionary {
                                     | (type.isDatabase() ? DATABASE : 0)
                                     | (type.isPoll() ? POLL : 0)
                                     | (type.isWeightOfTrace() ? WEIGHT_OF_TRACE : 0)
+                                    | (type.isUnsampled() ? UNSAMPLED : 0)
+                                    | (type.protocol().ordinal() << PROTOCOL_SHIFT)
                                     | (type.isProbe() ? PROBE : 0)
                                     | (type.isSkippedSidecar() ? SKIPPED_SIDECAR : 0)
                                     | (type.proxy().ordinal() << PROXY_SHIFT))

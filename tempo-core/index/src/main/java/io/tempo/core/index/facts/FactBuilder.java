@@ -90,8 +90,10 @@ final class FactBuilder {
                     1,
                     false,
                     false,
+                    false,
                     ProxyRole.NONE,
-                    false);
+                    false,
+                    SpanDimensions.Protocol.OTHER);
 
     private final TraceTable table;
     private final int[] firstSpan;
@@ -218,15 +220,11 @@ final class FactBuilder {
         boolean isBackground = from < to && background.isTrace(trace);
         List<ErrorAnalysis> verdicts = judge(trace, tops == 1 && !isBackground);
         ErrorAnalysis ofTop = verdictOf(top - from, verdicts);
-        boolean lacksName =
-                spanCount > 1
-                        && (methods.applyAsInt(sentNames.ids()[top]) != NameList.NONE
-                                || types.of(top).proxy() != ProxyRole.NONE);
-        int name = lacksName ? naming.get().namingSpanOf(trace) : -1;
+        int name = spanCount > 1 ? namingSpan(trace, top) : -1;
         traces.add(
                 table.traceId(trace),
                 from < to ? types.numberOf(top) : traces.numberOf(NO_SPAN),
-                name < 0 ? -1 : types.numberOf(from + name),
+                name < 0 ? -1 : types.numberOf(name),
                 spanCount,
                 ofTop == null ? Outcome.NO_ERRORS : ofTop.outcome(),
                 isBackground || spanCount == 0);
@@ -235,6 +233,18 @@ final class FactBuilder {
             addErrorsAndOrphans(trace, top, verdicts, ofTop);
             addSpans(from, to, second(top), firstStart);
         }
+    }
+
+    /** Returns the span that names a request; -1 if nothing speaks for or against its top span. */
+    private int namingSpan(int trace, int top) {
+        int named = -1;
+        if (methods.applyAsInt(sentNames.ids()[top]) != NameList.NONE
+                || types.of(top).proxy() != ProxyRole.NONE) {
+            int position = naming.get().namingSpanOf(trace);
+            named = position < 0 ? -1 : firstSpan[trace] + position;
+        }
+        int operation = types.graphQlOperationOf(named < 0 ? top : named);
+        return operation < 0 ? named : operation;
     }
 
     /**

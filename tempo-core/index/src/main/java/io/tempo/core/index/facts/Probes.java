@@ -3,6 +3,7 @@ package io.tempo.core.index.facts;
 import static io.tempo.core.names.NameList.NONE;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.columns.CallParents;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.Conventions;
@@ -17,15 +18,17 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Recognizes the server spans of health checks and metrics scrapes, by their user agent or their
- * route. The column of paths is read only for spans without a route, and that of user agents only
- * if its dictionary has a probe's, or a route is a probe's. Not thread-safe.
+ * Recognizes the server spans of health checks and metrics scrapes, by their user agent, or by
+ * their route if the agent is missing or a general tool. The column of paths is read only for spans
+ * without a route, and that of user agents only if its dictionary has a probe's, or a route is a
+ * probe's. Not thread-safe.
  */
 final class Probes {
 
     private static final String PROBE = "probe";
     private static final String HEALTH_RPC = "health RPC";
     private static final String OTHER = "other";
+    private static final int MAX_PROXY_SPANS = 16;
 
     /** What the name of an operation says. */
     private enum Name {
@@ -37,6 +40,7 @@ final class Probes {
     }
 
     private final OperationNamer operations;
+    private final int[] parents;
     private final NameList names = new NameList();
     private final int probe = names.idOf(PROBE);
     private final int healthRpc = names.idOf(HEALTH_RPC);
@@ -49,6 +53,7 @@ final class Probes {
 
     Probes(TraceTable table, OperationNamer operations) {
         this.operations = operations;
+        parents = CallParents.of(table);
         mayHaveAgents =
                 Conventions.USER_AGENT.stream()
                         .anyMatch(
@@ -81,11 +86,10 @@ final class Probes {
                 .anyMatch(Infrastructure::isProbeAgent);
     }
 
-    /** Only a browser is known to be a user's. */
     private static String ofAgent(String agent) {
         return Infrastructure.isProbeAgent(agent)
                 ? PROBE
-                : agent.startsWith("Mozilla/") ? OTHER : "";
+                : Infrastructure.isToolAgent(agent) ? "" : OTHER;
     }
 
     private static String ofPath(String target) {
@@ -98,7 +102,7 @@ final class Probes {
     /**
      * Whether a server span is that of a probe.
      *
-     * @param isProxy whether it is a proxy's, whose route stands for many
+     * @param isProxy whether its process is a proxy, whose route stands for many
      * @param lacksCaller whether its parent is missing. That may be in a user's trace, so only the
      *     user agent counts
      */
@@ -113,12 +117,25 @@ final class Probes {
                 (mayHaveAgents && agents.applyAsInt(span) == probe)
                         || (!lacksCaller
                                 && (isHealthRpc || name == Name.PROBE || path == probe)
-                                && agents.applyAsInt(span) == NONE);
+                                && (isHealthRpc || !isAskedByUser(span)));
         // The agents that scrape also push, which is the work of the services that receive it.
         return looksLikeProbe
                 && (isHealthRpc
                         || (writes.applyAsInt(span) == NONE
                                 && rpcSystems.applyAsInt(span) == NONE));
+    }
+
+    /** The span of a proxy above may have the user agent that the application does not record. */
+    private boolean isAskedByUser(int span) {
+        for (int at = span, depth = 0;
+                at >= 0 && depth < MAX_PROXY_SPANS;
+                at = parents[at], depth++) {
+            int agent = agents.applyAsInt(at);
+            if (agent != NONE) {
+                return agent != probe;
+            }
+        }
+        return false;
     }
 
     private Name nameOf(int span) {
@@ -142,6 +159,10 @@ final class Probes {
         if (Infrastructure.isProbeName(operation)) {
             return Name.PROBE;
         }
-        return operation.contains("/") ? Name.ROUTE : Name.NO_ROUTE;
+        // The names "/" and "GET /*" stand for all routes.
+        boolean isCatchAll =
+                Infrastructure.isProxySpan(operation)
+                        && operation.indexOf('/') == operation.lastIndexOf('/');
+        return operation.contains("/") && !isCatchAll ? Name.ROUTE : Name.NO_ROUTE;
     }
 }

@@ -9,6 +9,8 @@ import io.tempo.core.cause.ErrorAnalysis;
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
 import io.tempo.core.index.facts.SeriesKey.Kind;
+import io.tempo.core.index.facts.SeriesKey.Lifetime;
+import io.tempo.core.index.facts.SpanDimensions.Protocol;
 import io.tempo.core.names.Dependencies;
 import io.tempo.core.search.TraceOrder;
 import io.tempo.core.tempopb.TraceCause;
@@ -21,6 +23,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * Walks the spans of a trace to compute what it adds to the {@link RouteSeries}. It assigns each
@@ -35,6 +38,8 @@ public final class RouteWalk {
 
     private static final int NONE = -1;
     private static final int VISITING = -2;
+
+    private static final Pattern EXPIRY = Pattern.compile("(?i)deadline|time(d ?| )?out|cancel");
 
     /** Receives the calls and the time that one request adds to one of the {@link RouteSeries}. */
     @FunctionalInterface
@@ -104,6 +109,16 @@ public final class RouteWalk {
     private int[] seriesOf = {};
 
     private int[] callsOf = {};
+
+    /**
+     * For each span through which a request entered its service, the span that names its route:
+     * itself, or a GraphQL operation.
+     */
+    private int[] routes = {};
+
+    /** For each such span, whether its request consists of what may be a stream. */
+    private boolean[] isLongLived = {};
+
     private int[] path = {};
     private int entry;
 
@@ -199,6 +214,8 @@ public final class RouteWalk {
             seriesOf = new int[2 * count];
             callsOf = new int[2 * count];
             path = new int[2 * count];
+            routes = new int[2 * count];
+            isLongLived = new boolean[2 * count];
         }
         for (int span = 0; span < count; span++) {
             int parent = chunk.parent(first + span);
@@ -209,6 +226,8 @@ public final class RouteWalk {
             entries[span] = NONE;
             callees[span] = NONE;
             next[span] = NONE;
+            routes[span] = span;
+            isLongLived[span] = false;
         }
         for (int span = 0; span < count; span++) {
             int parent = parents[span];
@@ -251,6 +270,19 @@ public final class RouteWalk {
             next[span] = next[entries[span]];
             next[entries[span]] = span;
         }
+        if (type.protocol() == Protocol.GRAPHQL && types[entries[span]].kind() == SpanKind.SERVER) {
+            routes[entries[span]] = span;
+        }
+        // A job that spends only a part of its time in a long RPC is still timed.
+        isLongLived[entries[span]] |=
+                isConnection(span)
+                        && totals[span] >= totals[entries[span]] / 10 * 9
+                        && (isEntry || totals[span] >= SpanDimensions.STREAM_NANOS);
+    }
+
+    private boolean isConnection(int span) {
+        Protocol protocol = types[span].protocol();
+        return protocol == Protocol.LONG_RPC || protocol == Protocol.UPGRADE;
     }
 
     private boolean isEntry(int span, int parent) {
@@ -287,9 +319,11 @@ public final class RouteWalk {
         }
         for (int span = entry; span != NONE; span = next[span]) {
             int call = owners[span];
-            long self = chunk.selfNanos(first + span);
+            // The time and the calls of a connection only tell how long it was open.
+            boolean isTimed = !types[span].isWait() && type.protocol() != Protocol.UPGRADE;
+            long self = isTimed ? chunk.selfNanos(first + span) : 0;
             callsOf[span] =
-                    call == span && !types[span].isPoll()
+                    call == span && isTimed
                             ? add(
                                     Kind.CALLS,
                                     call,
@@ -297,7 +331,9 @@ public final class RouteWalk {
                                     1,
                                     totals[span])
                             : NONE;
-            if (types[span].isPoll()) {
+            // Its messages still count, since they tell how many a consumer should receive.
+            if (types[span].isWait()
+                    || (!isTimed && (call == NONE || kindOf(call) != Kind.SENDING))) {
                 seriesOf[span] = NONE;
             } else if (call == NONE) {
                 seriesOf[span] = add(Kind.OWN_CODE, entry, callees[entry], 0, self);
@@ -325,8 +361,13 @@ public final class RouteWalk {
      */
     private int add(Kind kind, int span, int other, int moreCalls, long moreNanos) {
         long combination =
-                TraceOrder.mix((long) typeNumbers[entry] << Integer.SIZE | typeNumbers[span])
+                TraceOrder.mix(
+                                TraceOrder.mix(
+                                                (long) typeNumbers[entry] << Integer.SIZE
+                                                        | typeNumbers[span])
+                                        + typeNumbers[routes[entry]])
                         + ((other == NONE ? -1L : typeNumbers[other]) << Byte.SIZE
+                                | (isLongLived[entry] ? 1 << 6 : 0)
                                 | (isProbe ? 1 << 7 : 0)
                                 | kind.ordinal() << 1
                                 | (isRoute(entry) ? 1 : 0));
@@ -351,23 +392,32 @@ public final class RouteWalk {
     private SeriesKey describe(Kind kind, int span, int other) {
         SpanDimensions type = types[span];
         boolean isCall = kind.hasBuckets() && kind != Kind.OWN_CODE && kind != Kind.QUEUE;
+        String operation =
+                switch (kind) {
+                    case SENDING -> type.operation();
+                    case QUEUE -> types[other].operation();
+                    case REQUESTS -> routes[entry] == entry ? "" : type.operation();
+                    default -> "";
+                };
         return new SeriesKey(
-                type.service(),
-                routeOf(entry),
-                kind,
-                isCall ? peerOf(type) : "",
-                other == NONE ? "" : types[other].service(),
-                kind == Kind.SENDING
-                        ? type.operation()
-                        : kind == Kind.QUEUE ? types[other].operation() : "",
-                "",
-                type.deployment(),
-                types[entry].adjustedCount(),
-                isProbe);
+                        type.service(),
+                        routeOf(entry),
+                        kind,
+                        isCall ? peerOf(type) : "",
+                        other == NONE ? "" : types[other].service(),
+                        operation,
+                        "",
+                        type.deployment(),
+                        types[entry].adjustedCount(),
+                        isProbe)
+                .withLifetime(
+                        kind == Kind.REQUESTS && isLongLived[entry]
+                                ? Lifetime.LONG
+                                : Lifetime.SHORT);
     }
 
     private String routeOf(int span) {
-        return isRoute(span) ? types[span].operation() : "";
+        return isRoute(span) ? types[routes[span]].operation() : "";
     }
 
     private int numberOf(SeriesKey key) {
@@ -406,18 +456,30 @@ public final class RouteWalk {
 
             SeriesKey key =
                     new SeriesKey(
-                            types[span].service(),
-                            routeOf(entries[span]),
-                            fails ? Kind.FAILURES : Kind.OTHER_ERRORS,
-                            call == NONE ? group.peer() : peerOf(types[call]),
-                            "",
-                            group.operation(),
-                            groupIds.computeIfAbsent(group, ErrorKey::id),
-                            types[span].deployment(),
-                            error.adjustedCount(),
-                            isProbe);
+                                    types[span].service(),
+                                    routeOf(entries[span]),
+                                    fails ? Kind.FAILURES : Kind.OTHER_ERRORS,
+                                    call == NONE ? group.peer() : peerOf(types[call]),
+                                    "",
+                                    group.operation(),
+                                    groupIds.computeIfAbsent(group, ErrorKey::id),
+                                    types[span].deployment(),
+                                    error.adjustedCount(),
+                                    isProbe)
+                            .withLifetime(lifetimeOf(span, fields));
             visitor.visit(numberOf(key), error.second(), 1, totals[entries[span]] / 1000);
         }
+    }
+
+    /** Tells whether an error that began in a span is the end of what may be a stream. */
+    private Lifetime lifetimeOf(int span, TraceCause error) {
+        if (totals[span] < SpanDimensions.STREAM_NANOS
+                || !isLongLived[entries[span]]
+                || (types[span].isOutgoing() && !isConnection(span))) {
+            return Lifetime.SHORT;
+        }
+        String text = error.getCode() + " " + error.getExceptionType() + " " + error.getMessage();
+        return EXPIRY.matcher(text).find() ? Lifetime.EXPIRED : Lifetime.LONG;
     }
 
     private String peerOf(SpanDimensions call) {

@@ -16,8 +16,10 @@ import java.util.stream.Stream;
  * @param route "" for spans whose server span is missing
  * @param peer the dependency that is called; for an error, the dependency whose call had the error
  * @param otherService the callee, or the producer of a message
- * @param operation the operation of the producer span, or of the span in which an error began
- * @param error the {@linkplain io.tempo.core.cause.ErrorKey#id id} of an error's group
+ * @param operation the operation of the producer span, or of the span in which an error began; for
+ *     the requests of a GraphQL operation, the route that serves it
+ * @param error the {@linkplain io.tempo.core.cause.ErrorKey#id id} of an error's group, followed by
+ *     the mark of a {@link Lifetime}
  * @param adjustedCount how many real requests each counted one stands for, because of sampling
  * @param isProbe whether the series counts the traces of health checks and scrapes, not of users
  */
@@ -94,6 +96,26 @@ public record SeriesKey(
          */
         public double sizeOf(double calls, double micros) {
             return this == CALLS ? 2000 * calls : hasBuckets() ? micros : 0;
+        }
+    }
+
+    /**
+     * What the requests or errors of a series say about streams, which only a route's history can
+     * tell from calls that hang. It is stored at the end of {@link #error}, where release 0.10 can
+     * read it.
+     */
+    public enum Lifetime {
+        /** They are not those of connections that stay open. */
+        SHORT(""),
+        /** They are those of RPCs that lasted for minutes, or of upgraded HTTP connections. */
+        LONG("~long"),
+        /** As {@link #LONG}, and the error is a deadline or a cancellation. */
+        EXPIRED("~expired");
+
+        private final String mark;
+
+        Lifetime(String mark) {
+            this.mark = mark;
         }
     }
 
@@ -183,6 +205,32 @@ public record SeriesKey(
                 deployment,
                 adjustedCount,
                 isProbe);
+    }
+
+    /** Returns whether the series counts connections that stayed open. */
+    public Lifetime lifetime() {
+        if (error.endsWith(Lifetime.LONG.mark)) {
+            return Lifetime.LONG;
+        }
+        return error.endsWith(Lifetime.EXPIRED.mark) ? Lifetime.EXPIRED : Lifetime.SHORT;
+    }
+
+    /** Returns this key with another lifetime. */
+    public SeriesKey withLifetime(Lifetime other) {
+        Lifetime own = lifetime();
+        return own == other
+                ? this
+                : new SeriesKey(
+                        service,
+                        route,
+                        kind,
+                        peer,
+                        otherService,
+                        operation,
+                        error.substring(0, error.length() - own.mark.length()) + other.mark,
+                        deployment,
+                        adjustedCount,
+                        isProbe);
     }
 
     /** Returns this key for the traces of probes, or for those of users. */

@@ -1,6 +1,6 @@
 package io.tempo.core.index.facts;
 
-import io.tempo.core.calls.Calls;
+import io.tempo.core.calls.CallStep;
 import io.tempo.core.calls.ProxyRole;
 import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.model.SpanOutcome;
@@ -21,6 +21,7 @@ import io.tempo.core.traceql.SpanKind;
  *     none
  * @param adjustedCount how many spans each one represents because of sampling
  * @param isWeightOfTrace whether that count also holds for the trace's spans in other fragments
+ * @param isUnsampled whether the spans say that their count is 1, whatever that of their trace is
  * @param isProbe whether the spans are health checks or scrapes, if they begin their trace
  * @param isSkippedSidecar whether the spans only pass a call on; see {@link
  *     io.tempo.core.calls.Sidecars}
@@ -39,9 +40,26 @@ public record SpanDimensions(
         Deployment deployment,
         double adjustedCount,
         boolean isWeightOfTrace,
+        boolean isUnsampled,
         boolean isProbe,
         ProxyRole proxy,
-        boolean isSkippedSidecar) {
+        boolean isSkippedSidecar,
+        Protocol protocol) {
+
+    /** A connection that lasts this long may be meant to stay open. */
+    static final long STREAM_NANOS = 120_000_000_000L;
+
+    /** The protocols whose spans are not plain requests. The order is stored in indexes. */
+    public enum Protocol {
+        OTHER,
+        /** The spans are RPCs of at least {@link #STREAM_NANOS}, which may be streams. */
+        LONG_RPC,
+        /** The spans have the HTTP status 101, and last as long as their connection. */
+        UPGRADE,
+        /** The spans are GraphQL operations that name their request. */
+        GRAPHQL
+    }
+
     /**
      * A call between services or to a dependency, described by the TraceQL intrinsics of its span.
      *
@@ -76,9 +94,19 @@ public record SpanDimensions(
         return isRoot || kind == SpanKind.SERVER || kind == SpanKind.CONSUMER;
     }
 
-    /** Returns whether client spans of this type are only steps; see {@link Calls#isStep}. */
+    /** Returns whether the spans last as long as a queue is empty or a connection is open. */
+    public boolean isWait() {
+        return isPoll || protocol == Protocol.UPGRADE;
+    }
+
+    /** Returns whether client spans of this type are only steps; see {@link CallStep}. */
     public boolean isStep() {
-        return call == null && Calls.isStep(operation, hasError());
+        return call == null && CallStep.of(operation, hasError()) != CallStep.NONE;
+    }
+
+    /** Returns how many spans each one represents in a trace whose root has the given weight. */
+    public double adjustedCountIn(double traceWeight) {
+        return adjustedCount == 1 && !isUnsampled ? traceWeight : adjustedCount;
     }
 
     /** Returns whether the service map counts the spans as requests to their service. */

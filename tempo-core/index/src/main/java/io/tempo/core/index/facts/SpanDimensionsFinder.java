@@ -34,6 +34,11 @@ import java.util.stream.Stream;
  */
 final class SpanDimensionsFinder {
     private static final List<SpanKind> KINDS = List.of(SpanKind.values());
+    private static final String SWITCHING_PROTOCOLS = "101";
+    private static final List<String> RPC_KEYS =
+            Stream.of(Conventions.RPC_SYSTEM, Conventions.RPC_SERVICE, Conventions.RPC_STATUS)
+                    .flatMap(List::stream)
+                    .toList();
 
     private final List<SpanDimensions> types = new ArrayList<>();
     private final int[] numbers;
@@ -51,7 +56,12 @@ final class SpanDimensionsFinder {
     private final Proxies proxies;
     private final Probes probes;
     private final SpanWeights weights;
+    private final NameList codes = new NameList();
+    private final int upgrade = codes.idOf(SWITCHING_PROTOCOLS);
     private final IntUnaryOperator responses;
+    private final IntUnaryOperator rpcs;
+    private final long[] durations;
+    private final GraphQlRoutes graphQl;
     private final IntUnaryOperator polls;
     private final int[] resources;
     private final List<Deployment> deployments;
@@ -72,10 +82,18 @@ final class SpanDimensionsFinder {
         proxies = new Proxies(table);
         probes = new Probes(table, operations);
         weights = new SpanWeights(table);
-        List<String> codes =
+        List<String> codeKeys =
                 Stream.concat(Conventions.HTTP_STATUS.stream(), Conventions.RPC_STATUS.stream())
                         .toList();
-        responses = new NameList().attribute(table, AttributeScope.SPAN, codes, _ -> "response");
+        responses =
+                codes.attribute(
+                        table,
+                        AttributeScope.SPAN,
+                        codeKeys,
+                        code -> code.equals(SWITCHING_PROTOCOLS) ? code : "response");
+        rpcs = codes.attribute(table, AttributeScope.SPAN, RPC_KEYS, _ -> "RPC");
+        durations = table.numbers(NumberField.SPAN_DURATION);
+        graphQl = new GraphQlRoutes(table, services, operations);
         polls =
                 new NameList()
                         .attribute(
@@ -108,6 +126,11 @@ final class SpanDimensionsFinder {
         return types.get(numbers[span]);
     }
 
+    /** Returns the GraphQL operation that names the request of a server span; -1 if none does. */
+    int graphQlOperationOf(int span) {
+        return graphQl.operationOf(span);
+    }
+
     /**
      * Returns a hash of all properties that {@link #describe} reads, so that equal types are found
      * without creating them.
@@ -127,7 +150,9 @@ final class SpanDimensionsFinder {
                         | (weights.isOfTrace(span) ? 1 << 13 : 0)
                         | (isProbe(span, kind, proxy) ? 1 << 14 : 0)
                         | (sidecars.skipped().get(span) ? 1 << 15 : 0)
-                        | proxy.ordinal() << 16;
+                        | proxy.ordinal() << 16
+                        | protocolOf(span).ordinal() << 19
+                        | (weights.isUnsampled(span) ? 1 << 21 : 0);
         long hash = mix(0, services.idOf(span), operations.idOf(span));
         hash = mix(hash, flags, isOutgoing ? dependencies.idOf(span) : NameList.NONE);
         if (target != NameList.NONE) {
@@ -178,9 +203,24 @@ final class SpanDimensionsFinder {
                 deployments.get(resources[span]),
                 weights.of(span),
                 weights.isOfTrace(span),
+                weights.isUnsampled(span),
                 isProbe(span, kind, proxy),
                 proxy,
-                sidecars.skipped().get(span));
+                sidecars.skipped().get(span),
+                protocolOf(span));
+    }
+
+    private SpanDimensions.Protocol protocolOf(int span) {
+        if (graphQl.namesRequest(span)) {
+            return SpanDimensions.Protocol.GRAPHQL;
+        }
+        if (responses.applyAsInt(span) == upgrade) {
+            return SpanDimensions.Protocol.UPGRADE;
+        }
+        return durations[span] >= SpanDimensions.STREAM_NANOS
+                        && rpcs.applyAsInt(span) != NameList.NONE
+                ? SpanDimensions.Protocol.LONG_RPC
+                : SpanDimensions.Protocol.OTHER;
     }
 
     /** Only a span that begins its fragment, or that a proxy has called, can be a probe. */
@@ -188,7 +228,10 @@ final class SpanDimensionsFinder {
         int parent = parents[span];
         return (kind == SpanKind.SERVER || kind == SpanKind.UNSPECIFIED)
                 && (parent < 0 || proxies.roleOf(parent) != ProxyRole.NONE)
-                && probes.isProbe(span, proxy != ProxyRole.NONE, parent < 0 && !isRoot(span));
+                && probes.isProbe(
+                        span,
+                        proxy != ProxyRole.NONE && proxies.ofProcess(span) != ProxyRole.NONE,
+                        parent < 0 && !isRoot(span));
     }
 
     /** Returns the kind of a span. Kinds that OTLP does not define count as unspecified. */

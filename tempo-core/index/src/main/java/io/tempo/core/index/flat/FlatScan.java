@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -131,13 +132,18 @@ public final class FlatScan {
                         < LEAST_COMPARED_SPANS) {
             return Optional.empty();
         }
-        // Only one span of a Jaeger trace has its weight.
-        String sampler =
-                FlatColumns.name(AttributeScope.SPAN, SpanWeights.SAMPLER_TYPE).orElseThrow();
+        // The root of a trace may be the only span that has its weight.
+        BiPredicate<AttributeScope, String> mayHave =
+                (scope, key) -> {
+                    String name = FlatColumns.name(scope, key).orElseThrow();
+                    return directory.covers(name)
+                            ? directory.has(name)
+                            : stored.mayHave(scope, key);
+                };
         if (query.extrapolates()
-                && (directory.covers(sampler)
-                        ? directory.has(sampler)
-                        : stored.mayHave(AttributeScope.SPAN, SpanWeights.SAMPLER_TYPE))) {
+                && (mayHave.test(AttributeScope.SPAN, SpanWeights.SAMPLER_TYPE)
+                        || mayHave.test(AttributeScope.SPAN, SpanWeights.SAMPLE_RATE)
+                        || mayHave.test(AttributeScope.RESOURCE, SpanWeights.SAMPLE_RATE))) {
             return Optional.empty();
         }
         return query.names().stream()

@@ -12,16 +12,15 @@ import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 import io.tempo.core.traceql.Intrinsic;
 import io.tempo.core.traceql.Operator;
-import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.TraceQl;
-import io.tempo.core.traceql.engine.TextComparison;
 
 import java.io.IOException;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -99,19 +98,17 @@ public final class IndexSearch {
                         .anyMatch(field -> field != null && !field.presence().unlisted().isEmpty());
     }
 
-    /** Whether one of some fields may have one of some texts. */
-    public boolean mayHaveAny(List<String> fields, List<String> texts) throws IOException {
-        List<IndexPredicate> equal = new ArrayList<>();
-        for (String text : texts) {
-            Static.StringValue value = new Static.StringValue(text);
-            TextComparison test = new TextComparison(Operator.EQUAL, value);
-            fields.forEach(
-                    name ->
-                            equal.add(
-                                    new IndexPredicate.Comparison(
-                                            name, Operator.EQUAL, value, test)));
-        }
-        return !matching(allRowGroups(), Window.NONE, new IndexPredicate.AnyOf(equal)).isEmpty();
+    /** The names of the summary's fields. */
+    public Set<String> fields() throws IOException {
+        return Summary.of(file).fields().keySet();
+    }
+
+    /** Whether any row group may have a span that lasts at least so long. */
+    public boolean mayHaveSpanOf(Duration duration) throws IOException {
+        IndexPredicate lasting =
+                IndexPredicates.of(
+                        TraceQl.parseAndValidate("{ duration >= " + duration.toMillis() + "ms }"));
+        return !matching(allRowGroups(), Window.NONE, lasting).isEmpty();
     }
 
     private BitSet allRowGroups() {

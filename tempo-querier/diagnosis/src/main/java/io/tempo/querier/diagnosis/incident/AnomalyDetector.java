@@ -1,5 +1,6 @@
 package io.tempo.querier.diagnosis.incident;
 
+import com.google.common.collect.Maps;
 import com.google.common.collect.Multimaps;
 
 import io.tempo.core.index.facts.SeriesKey;
@@ -118,7 +119,9 @@ final class AnomalyDetector {
             if (group.getKey().kind().hasBuckets()) {
                 anomalies.addDelays(
                         group.getKey(),
-                        group.getValue().stream().filter(key -> !skipped.contains(key)).toList());
+                        group.getValue().stream()
+                                .filter(key -> !skipped.contains(key) && !series.isStream(key))
+                                .toList());
             }
         }
         return anomalies.found;
@@ -151,11 +154,54 @@ final class AnomalyDetector {
                     SeriesKey.of(service, "", SeriesKey.Kind.FAILURES).ofProbes(ofProbes),
                     failures);
         }
+        if (!ofProbes) {
+            addStreaks(errors);
+        }
         series.forgetRoutes();
     }
 
+    /**
+     * Adds the {@link FailureStreaks} of a service's rare routes. A streak replaces what was found
+     * of it without a baseline, or only up to a pause between two runs.
+     */
+    private void addStreaks(List<SeriesKey> errors) {
+        List<SeriesKey> failures =
+                errors.stream()
+                        .filter(key -> key.kind() == SeriesKey.Kind.FAILURES)
+                        .filter(key -> !key.route().isEmpty())
+                        .toList();
+        for (List<SeriesKey> keys :
+                Multimaps.asMap(Multimaps.index(failures, SeriesKey::route)).values()) {
+            for (ErrorAnomaly streak : FailureStreaks.in(series, keys)) {
+                List<ErrorAnomaly> known =
+                        found.stream()
+                                .filter(ErrorAnomaly.class::isInstance)
+                                .map(ErrorAnomaly.class::cast)
+                                .filter(one -> one.from() < streak.to() && streak.from() < one.to())
+                                .filter(one -> keys.stream().anyMatch(one.buckets()::containsKey))
+                                .toList();
+                if (known.stream().noneMatch(one -> explains(one, streak))) {
+                    List<ErrorAnomaly> parts =
+                            known.stream()
+                                    .filter(one -> keys.containsAll(one.buckets().keySet()))
+                                    .filter(one -> streak.period().contains(one.period()))
+                                    .toList();
+                    found.removeAll(parts);
+                    found.add(streak);
+                    if (parts.stream().anyMatch(one -> one.subject().route().isEmpty())) {
+                        found.add(streak.ofAllRoutes());
+                    }
+                }
+            }
+        }
+    }
+
+    private static boolean explains(ErrorAnomaly known, ErrorAnomaly streak) {
+        return known.isHarmful() && known.hasBaseline() && known.to() >= streak.to();
+    }
+
     private void addErrorsInRoutes(SeriesKey subject, List<SeriesKey> keys) {
-        Multimaps.asMap(Multimaps.index(keys, SeriesKey::route))
+        byRoute(keys)
                 .forEach(
                         (route, some) -> {
                             if (!route.isEmpty()) {
@@ -163,6 +209,21 @@ final class AnomalyDetector {
                             }
                         });
         addErrorsOf(subject, keys);
+    }
+
+    /**
+     * Groups series by route. Those of a GraphQL operation are also in the route that serves it.
+     */
+    private Map<String, List<SeriesKey>> byRoute(List<SeriesKey> keys) {
+        Map<String, List<SeriesKey>> routes = new LinkedHashMap<>();
+        for (SeriesKey key : keys) {
+            routes.computeIfAbsent(key.route(), _ -> new ArrayList<>()).add(key);
+            String endpoint = series.endpointOf(key);
+            if (!endpoint.equals(key.route())) {
+                routes.computeIfAbsent(endpoint, _ -> new ArrayList<>()).add(key);
+            }
+        }
+        return routes;
     }
 
     private void addErrorsOf(SeriesKey subject, List<SeriesKey> keys) {
@@ -239,7 +300,7 @@ final class AnomalyDetector {
                                         ? graph.leadsTo(
                                                 own, CallGraph.service(one.subject().service()))
                                         : one.subject().service().equals(key.service())
-                                                && one.subject().route().equals(key.route()))
+                                                && series.isInRoute(key, one.subject().route()))
                 .map(Anomaly::period)
                 .toList();
     }
@@ -258,6 +319,13 @@ final class AnomalyDetector {
         }
         if (members.size() > 1) {
             addDelaysOf(ofAll, members);
+            byRoute(routes)
+                    .forEach(
+                            (route, keys) -> {
+                                if (keys.size() > 1 && keys.size() < members.size()) {
+                                    addDelaysOf(ofAll.in(route), Maps.toMap(keys, members::get));
+                                }
+                            });
         }
         series.forgetRoutes();
     }

@@ -170,6 +170,11 @@ final class ChangePointSearch {
                                 && run.usual.limits().bad(run.from, run.to).storedMillis()
                                         >= longMillis;
                 if (isLong || (run.score >= SIGNIFICANT && isUnusual(run))) {
+                    if (RouteMix.explains(run, SIGNIFICANT)) {
+                        // A real slowdown may follow, so go on with a baseline that knows the mix.
+                        step = Math.max(step, Math.min(run.to, run.from + TimeGrid.SLICE) - 1);
+                        continue;
+                    }
                     Run whole = widened(run, free);
                     if (keepsBaseline && continues(last, whole)) {
                         found.remove(last);
@@ -379,7 +384,7 @@ final class ChangePointSearch {
      * Returns the log-likelihood ratio of the observed share of failed or slow requests against the
      * expected share.
      */
-    private static double divergence(double bad, double all, double expected) {
+    static double divergence(double bad, double all, double expected) {
         double good = Math.max(0, all - bad);
         return (bad == 0 ? 0 : bad * Math.log(bad / (all * expected)))
                 + (good == 0 ? 0 : good * Math.log(good / (all * (1 - expected))));

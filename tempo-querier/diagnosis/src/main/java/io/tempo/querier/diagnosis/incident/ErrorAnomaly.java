@@ -40,6 +40,19 @@ record ErrorAnomaly(
                 && subject.ofAllRoutes().equals(other.subject().ofAllRoutes());
     }
 
+    /** Returns this anomaly as one of its whole service. */
+    ErrorAnomaly ofAllRoutes() {
+        return new ErrorAnomaly(
+                subject.ofAllRoutes(),
+                period,
+                buckets,
+                isHarmful,
+                fails,
+                extraRequests,
+                before,
+                inside);
+    }
+
     /** Returns whether an error of precomputed counts has this one's service and operation. */
     boolean mayBeOf(CountKey error) {
         return error.service().equals(subject.service())

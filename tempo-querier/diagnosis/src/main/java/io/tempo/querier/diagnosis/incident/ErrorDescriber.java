@@ -107,9 +107,18 @@ final class ErrorDescriber {
                 anomalies.add(anomaly);
             }
         }
-        return errorGroups().stream()
-                .filter(group -> anomalies.stream().anyMatch(one -> isOf(group, one.subject())))
-                .toList();
+        List<ErrorReport.Group> groups =
+                errorGroups().stream()
+                        .filter(
+                                group ->
+                                        anomalies.stream()
+                                                .anyMatch(one -> isOf(group, one.subject())))
+                        .toList();
+        Set<String> ofOthers = detected.fault().errorsOfOthers();
+        List<ErrorReport.Group> own =
+                groups.stream().filter(group -> !ofOthers.contains(group.idWithoutLog())).toList();
+        // The other incidents may be less severe, so this one must not vanish.
+        return own.isEmpty() ? groups : own;
     }
 
     private static Findings.Requests requestsOf(List<ErrorReport.Group> groups, long count) {

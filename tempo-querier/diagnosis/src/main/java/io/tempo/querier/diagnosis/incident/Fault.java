@@ -8,6 +8,7 @@ import io.tempo.querier.diagnosis.incident.series.CallGraph;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +55,11 @@ final class Fault {
      */
     private final List<Anomaly> anomalies = new ArrayList<>();
 
-    private Fault(CallGraph graph, List<Anomaly> detected, Anomaly first) {
+    /** All faults that were found together with this one. */
+    private final List<Fault> faults;
+
+    private Fault(CallGraph graph, List<Anomaly> detected, List<Fault> faults, Anomaly first) {
+        this.faults = faults;
         this.graph = graph;
         this.detected = detected;
         anomalies.add(first);
@@ -78,12 +83,47 @@ final class Fault {
             Optional<Fault> known =
                     faults.stream().filter(fault -> fault.explains(anomaly)).findFirst();
             if (known.isPresent()) {
-                known.get().anomalies.add(anomaly);
+                // Related faults may all explain an error, which stays with the one that has it.
+                faults.stream()
+                        .filter(fault -> fault.hasErrorOf(anomaly))
+                        .findFirst()
+                        .orElse(known.get())
+                        .anomalies
+                        .add(anomaly);
             } else if (anomaly.isHarmful()) {
-                faults.add(new Fault(graph, anomalies, anomaly));
+                faults.add(new Fault(graph, anomalies, faults, anomaly));
             }
         }
         return faults;
+    }
+
+    private boolean hasErrorOf(Anomaly next) {
+        String error = next.subject().error();
+        return !error.isEmpty()
+                && anomalies.stream()
+                        .anyMatch(
+                                known ->
+                                        known.isHarmful()
+                                                && known.kind() == next.kind()
+                                                && known.subject().error().equals(error)
+                                                && known.coincidesWith(next));
+    }
+
+    /**
+     * Returns the IDs of the error groups that belong to other faults of the same time, although an
+     * anomaly of all failures of a service may include them in this one.
+     */
+    Set<String> errorsOfOthers() {
+        Set<String> errors =
+                faults.stream()
+                        .flatMap(other -> other.anomalies.stream())
+                        .filter(one -> one.isHarmful() && one.overlaps(worst()))
+                        .map(one -> one.subject().error())
+                        .collect(Collectors.toCollection(HashSet::new));
+        anomalies.stream()
+                .filter(Anomaly::isHarmful)
+                .forEach(one -> errors.remove(one.subject().error()));
+        return errors;
     }
 
     /**

@@ -350,7 +350,7 @@ final class SeverityRules {
                                 key ->
                                         key.kind() == kind
                                                 && key.isProbe() == errors.subject().isProbe()
-                                                && (route.isEmpty() || key.route().equals(route)))
+                                                && series.isInRoute(key, route))
                         .forEach(key -> buckets.put(key, 0));
             }
             return buckets;

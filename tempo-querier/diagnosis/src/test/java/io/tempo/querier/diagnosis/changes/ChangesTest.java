@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.Collections;
 import java.util.List;
+import java.util.function.IntFunction;
 
 /** Who is blamed, and what is no finding. */
 class ChangesTest {
@@ -58,6 +59,24 @@ class ChangesTest {
     void theTimeBetweenTwoServicesIsTheFaultOfTheCallee() throws Exception {
         assertThat(findings(usual(20).add(NOW, 20, page(5, 1, 200, 1))))
                 .containsExactly("b | web GET to b: 1 ms → 200 ms between the services");
+    }
+
+    @Test
+    void aLongerWaitForMessagesOrALongerConnectionIsNoSlowdown() throws Exception {
+        IntFunction<Call> waiting =
+                millis ->
+                        server(
+                                "mail",
+                                5,
+                                client("mail", millis)
+                                        .named("mails receive")
+                                        .with("messaging.operation", "receive"));
+        assertThat(findings(waiting.apply(100), waiting.apply(2000))).isEmpty();
+        IntFunction<Call> chat = millis -> server("web", millis).with("http.status_code", "101");
+        assertThat(findings(chat.apply(100), chat.apply(2000))).isEmpty();
+        IntFunction<Call> working =
+                millis -> server("mail", millis).with("messaging.operation", "process");
+        assertThat(findings(working.apply(100), working.apply(2000))).hasSize(1);
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Route series that a test describes, and the incidents in them. No spans are involved, so days of
@@ -33,6 +34,7 @@ final class GeneratedSeries {
     private record Part(SeriesKey key, int from, int to, int every, int count, double millis) {}
 
     private final List<Part> parts = new ArrayList<>();
+    private final List<RandomRoute> routes = new ArrayList<>();
 
     static SeriesKey key(String service, Kind kind) {
         return SeriesKey.of(service, "GET /", kind);
@@ -79,9 +81,19 @@ final class GeneratedSeries {
                 .add(OWN_CODE, from, to, every, count, millis);
     }
 
+    GeneratedSeries add(RandomRoute route) {
+        routes.add(route);
+        return this;
+    }
+
     /** Returns the incidents of the hour before a time, as they are seen at that time. */
     List<RatedIncident> at(int now) throws InterruptedException {
-        DiagnosisFilter range = DiagnosisFilter.of("", ZERO + now - HOUR, ZERO + now - 1);
+        return between(now - HOUR, now);
+    }
+
+    /** Returns the incidents of up to six hours, as they are seen at the end of that time. */
+    List<RatedIncident> between(int start, int now) throws InterruptedException {
+        DiagnosisFilter range = DiagnosisFilter.of("", ZERO + start, ZERO + now - 1);
         TimeGrid grid = TimeGrid.lookingBack(range.startSeconds(), range.endSeconds(), 10);
         List<DetectedIncident> all = new ArrayList<>();
         for (SeriesSet series : on(grid).byEnvironment()) {
@@ -92,7 +104,12 @@ final class GeneratedSeries {
     }
 
     private SeriesSet on(TimeGrid grid) {
-        return new SeriesSet(grid, parts.stream().map(GeneratedSeries::term), _ -> {});
+        return new SeriesSet(
+                grid,
+                Stream.concat(
+                        parts.stream().map(GeneratedSeries::term),
+                        routes.stream().flatMap(route -> route.termsOn(grid))),
+                _ -> {});
     }
 
     private static SeriesSet.Term term(Part part) {

@@ -78,7 +78,7 @@ public final class JoinedCalls implements CallSpans {
 
     /** The weight of a span in the whole trace. */
     public double weight(int span) {
-        return type(span).adjustedCount() == 1 ? traceWeight : type(span).adjustedCount();
+        return type(span).adjustedCountIn(traceWeight);
     }
 
     /** Whether a span is a request to its service. */

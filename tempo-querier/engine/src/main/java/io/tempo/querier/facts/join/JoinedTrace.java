@@ -11,6 +11,7 @@ import io.tempo.core.index.facts.ErrorType;
 import io.tempo.core.index.facts.SpanDimensions;
 import io.tempo.core.index.facts.TraceFacts;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.names.HttpPaths;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.split.SourceId;
 import io.tempo.core.tempopb.TraceCause;
@@ -64,7 +65,7 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
                     found.errors.stream()
                             .map(
                                     one ->
-                                            one.adjustedCount() == 1
+                                            one.adjustedCount() == 1 && !one.span().isUnsampled()
                                                     ? one.withAdjustedCount(weight)
                                                     : one)
                             .toList();
@@ -173,7 +174,8 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
      * Returns the type of the span that names the request if the root is a proxy's, or is called
      * only "GET" or the like; otherwise null. The span with the route may be in another block than
      * the root. It is looked for in the block whose topmost span is probably the root's child: a
-     * server span if there is one, and of several the longest.
+     * server span if there is one, and of several the longest. It is the root's own type if its
+     * fragment shows that the request was not passed on.
      */
     @Override
     public SpanDimensions name() {
@@ -189,24 +191,30 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
                                                 fragment.top().kind() == SpanKind.SERVER)
                                 .thenComparingInt(JoinedTrace::topDuration));
         if (top().proxy() == ProxyRole.NONE && below.top().proxy() == ProxyRole.NONE) {
-            return isRoute(below.top()) ? below.top() : below.facts().name(below.row());
+            SpanDimensions named = below.facts().name(below.row());
+            return named == null && isRoute(below.top()) ? below.top() : named;
         }
         // Behind proxies, the application's span may be in any fragment. It is the longest.
         return fragments.stream()
                 .flatMap(JoinedTrace::routesOf)
                 .max(Map.Entry.comparingByValue())
                 .map(Map.Entry::getKey)
+                .filter(
+                        route ->
+                                top().proxy().isSidecar()
+                                        || HttpPaths.mayCover(top().operation(), route.operation()))
                 .orElse(null);
     }
 
     /** The routes at or below the orphans of a fragment, with the orphans' durations. */
     private static Stream<Map.Entry<SpanDimensions, Integer>> routesOf(FragmentJoin.Fragment one) {
         return Stream.concat(
+                Stream.ofNullable(one.facts().name(one.row()))
+                        .filter(name -> !OperationNamer.isOnlyMethod(name.operation()))
+                        .map(name -> Map.entry(name, topDuration(one))),
                 one.facts().boundarySpans(one.row()).stream()
                         .filter(span -> span.isOrphan() && isRoute(span.type()))
-                        .map(span -> Map.entry(span.type(), span.duration())),
-                Stream.ofNullable(one.facts().name(one.row()))
-                        .map(name -> Map.entry(name, topDuration(one))));
+                        .map(span -> Map.entry(span.type(), span.duration())));
     }
 
     private static boolean namesRequest(SpanDimensions span) {
@@ -217,7 +225,7 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
         return span.kind() == SpanKind.SERVER && namesRequest(span);
     }
 
-    /** The weight that the root of a Jaeger trace gives to all its spans; otherwise 1. */
+    /** The weight that the root gives to the spans without one of their own; otherwise 1. */
     static double weightOf(List<FragmentJoin.Fragment> fragments) {
         SpanDimensions top = fragments.getFirst().top();
         return top.isWeightOfTrace() ? top.adjustedCount() : 1;

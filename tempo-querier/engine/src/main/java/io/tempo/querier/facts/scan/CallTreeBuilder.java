@@ -195,7 +195,7 @@ public final class CallTreeBuilder {
             if (calls.size() == TraceDetails.MAX_CALLS) {
                 return false;
             }
-            boolean namesRequest = !isNamed && type.equals(trace.name());
+            boolean namesRequest = !isNamed && node.parent != null && type.equals(trace.name());
             isNamed |= namesRequest;
             calls.add(
                     TraceCall.newBuilder()
@@ -216,7 +216,7 @@ public final class CallTreeBuilder {
                 .setFailed(call.getFailed() + (type.hasError() ? 1 : 0))
                 .setRefused(call.getRefused() + (type.outcome() == SpanOutcome.REFUSED ? 1 : 0))
                 .setTotalNanos(call.getTotalNanos() + node.totalNanos)
-                .setSelfNanos(call.getSelfNanos() + node.selfNanos);
+                .setSelfNanos(call.getSelfNanos() + (type.isWait() ? 0 : node.selfNanos));
         Node producer = node.parent;
         if (type.kind() == SpanKind.CONSUMER
                 && producer != null
@@ -273,7 +273,7 @@ public final class CallTreeBuilder {
             request.setServiceName(top.service()).setName(top.operation());
         }
         SpanDimensions name = trace.name();
-        if (name != null) {
+        if (name != null && !name.equals(top)) {
             request.setOperationServiceName(name.service()).setOperation(name.operation());
         }
         List<ErrorFact> errors = trace.errors();

@@ -180,5 +180,10 @@ public final class DelaySignal implements Signal {
             return judged.stream()
                     .collect(ImmutableMap.toImmutableMap(Judged::key, Judged::bucket));
         }
+
+        @Override
+        public List<Limits> routes() {
+            return List.copyOf(judged);
+        }
     }
 }

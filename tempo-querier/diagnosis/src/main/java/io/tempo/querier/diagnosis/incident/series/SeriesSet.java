@@ -45,6 +45,11 @@ public final class SeriesSet {
     private final Map<String, List<SeriesKey>> byService;
     private final Map<List<String>, TimeSeries> traffic = new HashMap<>();
     private final Map<String, SeriesSet> environments = new HashMap<>();
+    private final Streams streams;
+
+    /** For a service and a GraphQL operation, the route that serves the operation. */
+    private final Map<List<String>, String> endpoints = new HashMap<>();
+
     private final LongConsumer memory;
     private long trafficBytes;
 
@@ -58,31 +63,50 @@ public final class SeriesSet {
      *
      * @param cells visits its counts, whose steps last {@code stepSeconds}
      */
-    public record Term(SeriesKey key, long stepSeconds, Consumer<RouteSeries.CellVisitor> cells) {}
+    public record Term(SeriesKey key, long stepSeconds, Consumer<RouteSeries.CellVisitor> cells) {
+        private Term ofAnyLifetime() {
+            return key.lifetime() == SeriesKey.Lifetime.SHORT
+                    ? this
+                    : new Term(key.withLifetime(SeriesKey.Lifetime.SHORT), stepSeconds, cells);
+        }
+    }
 
     /**
-     * Indexes time series by their keys.
+     * Indexes time series by their keys. The regular ends of {@link Streams} are left out.
      *
      * @param memory is told how many bytes the {@link TimeSeries} that are built from this set
      *     currently take, and throws if the query may not use that much memory
      */
     public SeriesSet(TimeGrid grid, Stream<Term> all, LongConsumer memory) {
-        this(grid, indexed(all), memory, null, null);
+        List<Term> stored = all.toList();
+        Streams found = new Streams(grid, stored);
+        Stream<Term> counted =
+                stored.stream()
+                        .filter(term -> !found.isRegularEnd(term.key))
+                        .map(Term::ofAnyLifetime);
+        this(grid, indexed(counted), found, memory, null, null);
     }
 
     private SeriesSet(
             TimeGrid grid,
             Map<SeriesKey, List<Term>> terms,
+            Streams streams,
             LongConsumer memory,
             SeriesSet whole,
             String environment) {
         this.grid = grid;
         this.terms = terms;
+        this.streams = streams;
         this.memory = memory;
         this.whole = whole;
         this.environment = environment;
         ofAllRoutes = Multimaps.asMap(Multimaps.index(terms.keySet(), SeriesKey::ofAllRoutes));
         byService = Multimaps.asMap(Multimaps.index(terms.keySet(), SeriesKey::service));
+        for (SeriesKey key : terms.keySet()) {
+            if (key.kind() == SeriesKey.Kind.REQUESTS && !key.operation().isEmpty()) {
+                endpoints.putIfAbsent(List.of(key.service(), key.route()), key.operation());
+            }
+        }
     }
 
     public static Stream<Term> termsOf(SeriesList list) {
@@ -143,7 +167,7 @@ public final class SeriesSet {
                                     }
                                 }
                             });
-                    return new SeriesSet(grid, own, memory, this, name);
+                    return new SeriesSet(grid, own, streams, memory, this, name);
                 });
     }
 
@@ -174,6 +198,29 @@ public final class SeriesSet {
      */
     public Map<SeriesKey, List<SeriesKey>> ofAllRoutes() {
         return ofAllRoutes;
+    }
+
+    /** Returns whether a series belongs to a stream, whose time says nothing about its speed. */
+    public boolean isStream(SeriesKey key) {
+        return streams.isStream(key);
+    }
+
+    /**
+     * Returns the route, such as {@code POST /graphql}, that serves the GraphQL operation of a
+     * series; for other series, their own route.
+     */
+    public String endpointOf(SeriesKey key) {
+        return endpoints.isEmpty()
+                ? key.route()
+                : endpoints.getOrDefault(List.of(key.service(), key.route()), key.route());
+    }
+
+    /**
+     * Returns whether a series counts requests to a route, where "" stands for all routes. Those of
+     * a GraphQL operation also belong to the route that serves it.
+     */
+    public boolean isInRoute(SeriesKey key, String route) {
+        return route.isEmpty() || key.route().equals(route) || endpointOf(key).equals(route);
     }
 
     public Set<String> services() {
@@ -262,8 +309,7 @@ public final class SeriesSet {
                                         key ->
                                                 key.kind().isTraffic()
                                                         && key.isProbe() == subject.isProbe()
-                                                        && (route.isEmpty()
-                                                                || key.route().equals(route)))));
+                                                        && isInRoute(key, route))));
     }
 
     /** Returns the requests to all services. The result is cached. */

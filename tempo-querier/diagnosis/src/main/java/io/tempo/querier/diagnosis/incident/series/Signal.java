@@ -2,6 +2,7 @@ package io.tempo.querier.diagnosis.incident.series;
 
 import io.tempo.core.index.facts.SeriesKey;
 
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -53,5 +54,10 @@ public interface Signal {
          * counts as slow; 0 for a series of errors.
          */
         Map<SeriesKey, Integer> buckets();
+
+        /** Returns the limits of each route, if these are the sum of several. */
+        default List<Limits> routes() {
+            return List.of(this);
+        }
     }
 }

@@ -1,0 +1,26 @@
+package io.tempo.core.calls;
+
+import io.tempo.core.names.Infrastructure;
+
+/** What the name of a client span says about whether it is only a step of a call. */
+public enum CallStep {
+    /** The span is a call. */
+    NONE,
+    /** The span is a step wherever it is, as a DNS lookup or a pool's checkout is. */
+    CERTAIN,
+    /**
+     * The span opens a connection. It is a step if it belongs to a database's pool or lies within
+     * another call. Otherwise it may be the only record of a dependency.
+     */
+    CONNECTION;
+
+    /** Classifies a span. A checkout that fails counts as the call, since no query follows it. */
+    public static CallStep of(String name, boolean hasError) {
+        if (Infrastructure.isLookUp(name) || (!hasError && Infrastructure.isPoolStep(name))) {
+            return CERTAIN;
+        }
+        return Infrastructure.isNetworkStep(name) || (!hasError && Infrastructure.isConnect(name))
+                ? CONNECTION
+                : NONE;
+    }
+}

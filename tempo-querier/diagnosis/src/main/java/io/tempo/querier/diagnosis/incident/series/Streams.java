@@ -1,0 +1,129 @@
+package io.tempo.querier.diagnosis.incident.series;
+
+import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.core.index.facts.SeriesKey.Kind;
+import io.tempo.core.index.facts.SeriesKey.Lifetime;
+import io.tempo.querier.diagnosis.incident.series.SeriesSet.Term;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Finds the routes that are streams, and the errors with which these end regularly. A single span
+ * cannot tell a stream from a call that hangs until its deadline, so a route is a stream only if
+ * its earliest requests have a long {@link Lifetime}. Immutable.
+ */
+final class Streams {
+
+    /** A route is no stream once its quick successes lead its long requests by this many. */
+    private static final int LEAD_OF_CALLS = 3;
+
+    /** A route is a stream once its long requests lead by this many, or lead in the end. */
+    private static final int LEAD_OF_STREAMS = 20;
+
+    /** An error is regular if it ends this share of a stream's first {@link #FIRST_ENDS}. */
+    private static final double REGULAR_SHARE = 1.0 / 3;
+
+    private static final int FIRST_ENDS = 5;
+
+    private final TimeGrid grid;
+    private final Set<SeriesKey> routes = new HashSet<>();
+    private final Set<SeriesKey> regularEnds = new HashSet<>();
+
+    Streams(TimeGrid grid, List<Term> all) {
+        this.grid = grid;
+        Map<SeriesKey, List<Term>> candidates = new HashMap<>();
+        for (Term term : all) {
+            if (term.key().lifetime() != Lifetime.SHORT) {
+                candidates.computeIfAbsent(routeOf(term.key()), _ -> new ArrayList<>());
+            }
+        }
+        if (!candidates.isEmpty()) {
+            all.stream()
+                    .filter(term -> candidates.containsKey(routeOf(term.key())))
+                    .forEach(term -> candidates.get(routeOf(term.key())).add(term));
+            candidates.forEach(this::examine);
+        }
+    }
+
+    private static SeriesKey routeOf(SeriesKey key) {
+        return SeriesKey.of(key.service(), key.route(), Kind.REQUESTS);
+    }
+
+    private void examine(SeriesKey route, List<Term> terms) {
+        // Calls whose parent is missing, such as those below a span that is still open, have errors
+        // but no requests.
+        Predicate<Kind> isCounted =
+                route.route().isEmpty() ? Kind::isError : kind -> kind == Kind.REQUESTS;
+        long[] lasting =
+                counts(
+                        terms,
+                        key -> isCounted.test(key.kind()) && key.lifetime() != Lifetime.SHORT);
+        long[] quick =
+                counts(terms, key -> key.kind().isTraffic() && key.lifetime() == Lifetime.SHORT);
+        long[] quickErrors =
+                counts(terms, key -> key.kind().isError() && key.lifetime() == Lifetime.SHORT);
+        long lead = 0;
+        for (int step = 0;
+                step < grid.steps() && lead > -LEAD_OF_CALLS && lead < LEAD_OF_STREAMS;
+                step++) {
+            lead += lasting[step] - Math.max(0, quick[step] - quickErrors[step]);
+        }
+        if (lead <= 0) {
+            return;
+        }
+        routes.add(route);
+        int end = 0;
+        long ends = 0;
+        while (end < grid.steps() && ends < FIRST_ENDS) {
+            ends += lasting[end++];
+        }
+        Map<SeriesKey, List<Term>> errors =
+                terms.stream()
+                        .filter(term -> term.key().kind().isError())
+                        .filter(term -> term.key().lifetime() != Lifetime.SHORT)
+                        .collect(Collectors.groupingBy(term -> term.key().pooled()));
+        for (Map.Entry<SeriesKey, List<Term>> error : errors.entrySet()) {
+            boolean isExpiry = error.getKey().lifetime() == Lifetime.EXPIRED;
+            long early = Arrays.stream(counts(error.getValue(), _ -> true), 0, end).sum();
+            // Without requests, nothing shows that such calls did not use to succeed.
+            if (isExpiry || (!route.route().isEmpty() && early >= REGULAR_SHARE * (double) ends)) {
+                regularEnds.add(error.getKey());
+            }
+        }
+    }
+
+    private long[] counts(List<Term> terms, Predicate<SeriesKey> test) {
+        long[] counts = new long[grid.steps()];
+        for (Term term : terms) {
+            if (test.test(term.key())) {
+                term.cells()
+                        .accept(
+                                (stored, _, requests, _, _) -> {
+                                    int step = grid.stepOf(stored * term.stepSeconds());
+                                    if (step >= 0 && step < counts.length) {
+                                        counts[step] += requests;
+                                    }
+                                });
+            }
+        }
+        return counts;
+    }
+
+    /** Returns whether a series belongs to a route that is a stream. */
+    boolean isStream(SeriesKey key) {
+        return !routes.isEmpty() && routes.contains(routeOf(key));
+    }
+
+    /** Returns whether a series counts the regular ends of a stream, which are no errors. */
+    boolean isRegularEnd(SeriesKey key) {
+        return !regularEnds.isEmpty() && regularEnds.contains(key.pooled());
+    }
+}
