@@ -2,9 +2,12 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.index.IndexEntry;
+import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.facts.FactsPart;
-import io.tempo.core.index.file.IndexCache;
 import io.tempo.core.index.file.IndexFile;
+import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.ChildJvm;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FixedPorts;
@@ -284,10 +287,18 @@ final class UpgradeTest {
 
     private boolean isCurrent(String key) {
         try (MemoryObjectStore copy = new MemoryObjectStore()) {
-            copy.put(
-                    key,
-                    s3.client().getObjectAsBytes(get -> get.bucket(bucket).key(key)).asByteArray());
-            return FactsPart.isIn(IndexFile.open(key, copy.open(key), new IndexCache(0)));
+            byte[] bytes =
+                    s3.client().getObjectAsBytes(get -> get.bucket(bucket).key(key)).asByteArray();
+            copy.put(key, bytes);
+            // Only the store applies the rules that decide whether a file is made again.
+            IndexFile file =
+                    new IndexStore(new BlockStore(copy, 0, 0, new ColumnCache(0)), 0)
+                            .open(
+                                    new IndexEntry(
+                                            key,
+                                            bytes.length,
+                                            List.of(BlockStore.blockOf(key).orElseThrow())));
+            return FactsPart.isIn(file) && !file.isOutdated();
         } catch (IOException | NoSuchKeyException e) {
             // The file has an earlier version, or was just deleted to be made again.
             return false;

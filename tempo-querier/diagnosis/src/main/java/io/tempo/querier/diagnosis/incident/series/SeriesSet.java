@@ -78,13 +78,15 @@ public final class SeriesSet {
      *     currently take, and throws if the query may not use that much memory
      */
     public SeriesSet(TimeGrid grid, Stream<Term> all, LongConsumer memory) {
-        List<Term> stored = all.toList();
-        Streams found = new Streams(grid, stored);
-        Stream<Term> counted =
-                stored.stream()
-                        .filter(term -> !found.isRegularEnd(term.key))
-                        .map(Term::ofAnyLifetime);
-        this(grid, indexed(counted), found, memory, null, null);
+        this(grid, all.toList(), memory);
+    }
+
+    private SeriesSet(TimeGrid grid, List<Term> all, LongConsumer memory) {
+        this(grid, all, new Streams(grid, all), memory);
+    }
+
+    private SeriesSet(TimeGrid grid, List<Term> all, Streams streams, LongConsumer memory) {
+        this(grid, indexed(all, streams), streams, memory, null, null);
     }
 
     private SeriesSet(
@@ -123,9 +125,12 @@ public final class SeriesSet {
                                         visitor -> series.forEach(number, visitor)));
     }
 
-    private static Map<SeriesKey, List<Term>> indexed(Stream<Term> all) {
+    private static Map<SeriesKey, List<Term>> indexed(List<Term> all, Streams streams) {
         Map<SeriesKey, List<Term>> found =
-                all.collect(Collectors.groupingBy(term -> term.key.pooled()));
+                all.stream()
+                        .filter(term -> !streams.isRegularEnd(term.key))
+                        .map(Term::ofAnyLifetime)
+                        .collect(Collectors.groupingBy(term -> term.key.pooled()));
         Map<SeriesKey, List<Term>> sorted = new LinkedHashMap<>();
         new TreeMap<>(Maps.uniqueIndex(found.keySet(), SeriesKey::text))
                 .values()
