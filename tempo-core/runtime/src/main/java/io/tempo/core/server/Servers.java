@@ -17,6 +17,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.kqueue.KQueueIoHandler;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Future;
 
@@ -28,6 +29,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadFactory;
@@ -84,9 +86,10 @@ public final class Servers {
                         .serverListener(ServerListener.builder().whenStarted(gate::started).build())
                         .decorator(gate);
         tls.listen(server, address, gate.metrics());
+        SessionProtocol protocol = tls.enabled() ? SessionProtocol.HTTPS : SessionProtocol.HTTP;
         ListenAddress.otherLoopback(address)
-                .filter(Servers::isFree)
-                .ifPresent(other -> server.port(other, tls.enabled() ? SessionProtocol.HTTPS : SessionProtocol.HTTP));
+                .filter(other -> canAlsoListen(address, other))
+                .ifPresent(other -> server.port(other, protocol));
         if (!tls.enabled()) {
             server.childChannelPipelineCustomizer(HttpUpgrades::refuse);
         }
@@ -98,13 +101,25 @@ public final class Servers {
     }
 
     /** The second address of localhost is optional, so a port in use there is only a warning. */
-    private static boolean isFree(InetSocketAddress address) {
+    private static boolean canAlsoListen(InetSocketAddress first, InetSocketAddress other) {
+        Optional<String> problem = bindFailure(other);
+        // If the first is in use too, the start fails with a message of its own.
+        if (problem.isPresent() && bindFailure(first).isEmpty()) {
+            log.warn(
+                    "cannot also listen at [{}]:{}: {}",
+                    NetUtil.toAddressString(other.getAddress()),
+                    other.getPort(),
+                    problem.get());
+        }
+        return problem.isEmpty();
+    }
+
+    private static Optional<String> bindFailure(InetSocketAddress address) {
         try (ServerSocket attempt = new ServerSocket()) {
             attempt.bind(address);
-            return true;
+            return Optional.empty();
         } catch (IOException e) {
-            log.warn("cannot also listen at [{}]:{}: {}", address.getHostString(), address.getPort(), e.getMessage());
-            return false;
+            return Optional.of(reason(e));
         }
     }
 

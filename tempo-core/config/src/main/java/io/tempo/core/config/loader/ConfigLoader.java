@@ -91,8 +91,9 @@ public final class ConfigLoader {
             if (loader.problems.isEmpty()) {
                 throw invalid; // a flag is wrong
             }
+            ConfigProblem sign = asSignOfTempoTwo(loader.problems.getFirst());
             TempoTwoFile old =
-                    TempoTwoFile.convert(line.file(), root, line.settings(), asSignOfTempoTwo(loader.problems.getFirst())).orElseThrow(() -> invalid);
+                    TempoTwoFile.convert(line.file(), root, line.settings(), sign).orElseThrow(() -> invalid);
             loader = new ConfigLoader();
             loader.isConverted = true;
             loader.warnings.addAll(old.warnings());

@@ -99,7 +99,8 @@ final class UnsupportedKeys {
     private void warn(String path) {
         String advice =
                 path.equals(OLD_LOG) && !positions.containsKey(LOG)
-                        ? ": set " + LOG + ", or the write-ahead log is kept in its default folder, which may not be on your volume"
+                        ? ": set " + LOG + ", or the write-ahead log is kept in its default folder,"
+                                + " which may not be on your volume"
                         : "";
         warnings.add(
                 new ConfigProblem(positions.get(path), path, "is not supported and has no effect" + advice));
