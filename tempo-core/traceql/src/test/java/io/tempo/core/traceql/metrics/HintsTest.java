@@ -247,6 +247,21 @@ class HintsTest {
     }
 
     @Test
+    void aSpanWithoutAWeightTakesOnlyThatOfItsOwnRoot() {
+        TestSpans spans = new TestSpans();
+        spans.begin(1, 1, 0).attribute("SampleRate", 10L).end();
+        spans.begin(1, 2, 1).end();
+        spans.begin(1, 3, 1).attribute("SampleRate", 2L).end();
+        spans.begin(2, 1, 0).end();
+        spans.begin(2, 2, 1).attribute("SampleRate", 5L).end();
+        spans.begin(2, 3, 2).end();
+        SpanWeights weights = new SpanWeights(new SpanTable(spans.columns()));
+
+        assertThat(IntStream.range(0, 6).mapToDouble(weights::of))
+                .containsExactlyInAnyOrder(10.0, 10.0, 2.0, 1.0, 5.0, 1.0);
+    }
+
+    @Test
     void extrapolatedSpansCountForThoseLeftOut() {
         TestSpans spans = new TestSpans();
         for (int i = 1; i <= 10; i++) {
