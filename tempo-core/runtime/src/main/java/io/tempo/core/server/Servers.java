@@ -2,6 +2,7 @@ package io.tempo.core.server;
 
 import com.linecorp.armeria.common.Flags;
 import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.SessionProtocol;
 import com.linecorp.armeria.common.util.TransportType;
 import com.linecorp.armeria.server.RequestTimeoutException;
 import com.linecorp.armeria.server.Server;
@@ -16,13 +17,19 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.kqueue.KQueueIoHandler;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Future;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadFactory;
@@ -30,6 +37,8 @@ import java.util.concurrent.TimeUnit;
 
 /** What all servers of the project have in common. */
 public final class Servers {
+
+    private static final Logger log = LoggerFactory.getLogger(Servers.class);
 
     /** For what is not worth waiting for in requests, but belongs to their end. */
     private static final Duration QUIET = Duration.ofMillis(20);
@@ -77,6 +86,10 @@ public final class Servers {
                         .serverListener(ServerListener.builder().whenStarted(gate::started).build())
                         .decorator(gate);
         tls.listen(server, address, gate.metrics());
+        SessionProtocol protocol = tls.enabled() ? SessionProtocol.HTTPS : SessionProtocol.HTTP;
+        ListenAddress.otherLoopback(address)
+                .filter(other -> canAlsoListen(address, other))
+                .ifPresent(other -> server.port(other, protocol));
         if (!tls.enabled()) {
             server.childChannelPipelineCustomizer(HttpUpgrades::refuse);
         }
@@ -85,6 +98,29 @@ public final class Servers {
             server.decorator(gate.localNamesOnly(address.getHostString()));
         }
         return server;
+    }
+
+    /** The second address of localhost is optional, so a port in use there is only a warning. */
+    private static boolean canAlsoListen(InetSocketAddress first, InetSocketAddress other) {
+        Optional<String> problem = bindFailure(other);
+        // If the first is in use too, the start fails with a message of its own.
+        if (problem.isPresent() && bindFailure(first).isEmpty()) {
+            log.warn(
+                    "cannot also listen at [{}]:{}: {}",
+                    NetUtil.toAddressString(other.getAddress()),
+                    other.getPort(),
+                    problem.get());
+        }
+        return problem.isEmpty();
+    }
+
+    private static Optional<String> bindFailure(InetSocketAddress address) {
+        try (ServerSocket attempt = new ServerSocket()) {
+            attempt.bind(address);
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of(reason(e));
+        }
     }
 
     /** A timeout is answered and counted; a stack trace in the log would suggest a defect. */
