@@ -144,8 +144,7 @@ class ArchitectureTest {
         mayUse("querier.frontend.split", "querier", "querier.job", "querier.frontend.index");
         mayUse("querier.frontend", "querier", "querier.job", "querier.facts..", "querier.index", "querier.sources", "querier.plan", "querier.frontend..");
         mayUse("querier", "querier", "querier.job", "querier.index", "querier.facts..");
-        mayUse("querier.remote.v08", "querier", "querier.job", "querier.facts..");
-        mayUse("querier.remote", "querier", "querier", "querier.frontend..", "querier.sources", "querier.job", "querier.facts..", "querier.remote.v08");
+        mayUse("querier.remote", "querier", "querier", "querier.frontend..", "querier.sources", "querier.job", "querier.facts..");
         slices().matching("io.tempo.querier.(**)").should().beFreeOfCycles().check(MainClasses.ALL);
     }
 

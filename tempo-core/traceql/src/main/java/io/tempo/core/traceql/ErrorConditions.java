@@ -17,25 +17,6 @@ public final class ErrorConditions {
 
     private ErrorConditions() {}
 
-    /** Whether the traces that meet a condition usually have an error. */
-    public static boolean isAboutErrors(FieldExpression condition) {
-        if (condition instanceof BinaryOperation any && any.operator() == Operator.OR) {
-            return isAboutErrors(any.left()) && isAboutErrors(any.right());
-        }
-        return (condition
-                                instanceof
-                                BinaryOperation(
-                                        Operator operator,
-                                        IntrinsicField _,
-                                        Literal(Static.StatusValue(Status status), _),
-                                        _)
-                        && operator == Operator.EQUAL
-                        && status == Status.ERROR)
-                || isOutcomeOfError(condition, Intrinsic.SPAN_OUTCOME)
-                || isOutcomeOfError(condition, Intrinsic.TRACE_OUTCOME)
-                || isAboutExceptions(condition);
-    }
-
     /** Whether a condition tests an exception event. */
     public static boolean isAboutExceptions(FieldExpression condition) {
         return switch (condition) {

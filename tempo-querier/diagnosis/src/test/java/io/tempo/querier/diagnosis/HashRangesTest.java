@@ -573,15 +573,6 @@ final class HashRangesTest {
         assertAnswers(kit);
     }
 
-    @Test
-    void withQueriersOfVersion08() throws Exception {
-        IndexKit kit = store(spans, 4, _ -> 2, 1);
-        kit.indexAll();
-        kit.features = Set.of();
-        kit.wire = Wire::toVersion08;
-        assertAnswers(kit);
-    }
-
     /** There is memory for 16,384 fragments, and the hour has about twice as many. */
     @Test
     void theFrontendHoldsTheSplitTracesOfOneRangeAtATime() throws Exception {

@@ -10,7 +10,6 @@ import io.tempo.querier.frontend.index.IndexJobs;
 import io.tempo.querier.frontend.queue.QuerierKeys;
 import io.tempo.querier.index.IndexRun;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.PlannedJob;
 
@@ -22,8 +21,8 @@ import java.util.function.LongToIntFunction;
 
 /**
  * Gives the index jobs of a query to queriers. The query's own thread runs those that no querier
- * can: jobs on local blocks, jobs whose result does not fit in a message, and all jobs while the
- * queriers are of a release without index jobs.
+ * can: jobs on local blocks, jobs whose result does not fit in a message, and all jobs while no
+ * querier is connected.
  */
 final class SessionIndexJobs implements IndexJobs, AutoCloseable {
 
@@ -49,7 +48,7 @@ final class SessionIndexJobs implements IndexJobs, AutoCloseable {
     }
 
     private QuerierKeys queriers() {
-        return services.queue().queriersWith(JobFeature.INDEX_JOBS);
+        return services.queue().queriersWith(Set.of());
     }
 
     @Override

@@ -78,14 +78,10 @@ public sealed interface Job {
         return scope().partitionCount() > 1;
     }
 
-    /** The features that a process needs to run it. None for the jobs that version 0.8 knows. */
+    /** The features that a process needs to run it, beyond {@link JobFeature#MINIMUM}. */
     default Set<JobFeature> requiredFeatures() {
-        return switch (this) {
-            case Index(_, IndexTask.Sum sum, _) when sum.query() instanceof SumsQuery.Times ->
-                    Set.of(JobFeature.INDEX_JOBS, JobFeature.BLOCK_TIMES);
-            case Index _ -> Set.of(JobFeature.INDEX_JOBS);
-            case Join _ -> Set.of(JobFeature.RANGE_JOINS);
-            case Scan _, Facts _, FindSplit _, Recent _, Lookup _ -> Set.of();
-        };
+        return task() instanceof IndexTask.Sum sum && sum.query() instanceof SumsQuery.Times
+                ? Set.of(JobFeature.BLOCK_TIMES)
+                : Set.of();
     }
 }

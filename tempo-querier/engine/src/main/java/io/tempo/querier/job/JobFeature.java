@@ -6,7 +6,7 @@ import java.util.stream.Collectors;
 
 /**
  * A kind or form of job that an earlier release does not know. Processes announce their features,
- * so that consecutive releases work together during a rolling upgrade. Version 0.8 announces none.
+ * so that consecutive releases work together during a rolling upgrade.
  */
 public enum JobFeature {
     /** Reads the jobs of the diagnosis as protobuf messages. */
@@ -23,6 +23,12 @@ public enum JobFeature {
 
     /** The features of this release. */
     public static final Set<JobFeature> ALL = Set.of(values());
+
+    /**
+     * The features that every release since 0.9 has. A process without them is refused, so no job
+     * names them as required. They are still announced, because other processes check them.
+     */
+    public static final Set<JobFeature> MINIMUM = Set.of(ROWS_MESSAGES, RANGE_JOINS, INDEX_JOBS);
 
     /** The position in a mask. It never changes, and is never used again for another feature. */
     private final int bit;

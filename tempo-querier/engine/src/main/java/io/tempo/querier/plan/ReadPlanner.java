@@ -16,7 +16,6 @@ import com.google.common.collect.TreeRangeSet;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.split.SourceId;
 import io.tempo.querier.facts.scan.ReadWindow;
-import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
@@ -175,7 +174,6 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
         // Live-stores are asked for their ranges only if that can help.
         if (wanted < 2
                 || sources.stream().anyMatch(one -> one.source().isOfView())
-                || !statistics.features().contains(JobFeature.RANGE_JOINS)
                 || JoinGroups.ofBlocks(blocks, wanted) == IN_FRONTEND) {
             return IN_FRONTEND;
         }

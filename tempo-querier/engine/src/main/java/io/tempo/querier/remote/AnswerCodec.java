@@ -38,7 +38,6 @@ import io.tempo.querier.job.SplitJobException;
 import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.TraceLocation;
 import io.tempo.querier.job.TraceOutline;
-import io.tempo.querier.remote.v08.LegacyFacts;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -156,19 +155,8 @@ final class AnswerCodec {
      * The result that a message is.
      *
      * @throws IllegalArgumentException if it is none of the job's
-     * @throws SplitJobException if it is of fewer partitions than the job
      */
     static JobResult decode(JobDone done, Job job) {
-        if (job.isSplittable() && done.getPartitions() != job.scope().partitionCount()) {
-            throw new SplitJobException("an older version has answered for one partition");
-        }
-        JobResult result = result(done, job);
-        return done.getKnowsSplitTraces() || !SplitCodec.isNeeded(job)
-                ? result
-                : SplitCodec.ofOlderVersion(result, job);
-    }
-
-    private static JobResult result(JobDone done, Job job) {
         JobWorkMessage work = done.getWork();
         return new JobResult(
                 answer(done, job),
@@ -240,7 +228,7 @@ final class AnswerCodec {
                 yield new Answer.Series(
                         PartialSeries.fromBytes(task.plan(), done.getSeries().toByteArray()));
             }
-            case ROWS_RESULT, ROWS -> rows(done);
+            case ROWS_RESULT -> rows(done);
             case JOIN_RESULT -> joined(done);
             case SELECTION -> IndexAnswerCodec.decode(done.getSelection(), job);
             case SUMS -> IndexAnswerCodec.decode(done.getSums(), job);
@@ -259,10 +247,7 @@ final class AnswerCodec {
 
     private static Answer.Rows rows(JobDone done) {
         try {
-            return new Answer.Rows(
-                    done.hasRows()
-                            ? LegacyFacts.readResult(done.getRows())
-                            : FactResultCodec.decode(done.getRowsResult()));
+            return new Answer.Rows(FactResultCodec.decode(done.getRowsResult()));
         } catch (IOException e) {
             throw new IllegalArgumentException("rows that cannot be read: " + e.getMessage(), e);
         }

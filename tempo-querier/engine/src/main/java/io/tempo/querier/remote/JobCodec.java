@@ -24,7 +24,7 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
-import io.tempo.core.traceql.metrics.SeriesEncoding;
+import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.facts.FactQueryCodec;
 import io.tempo.querier.facts.JoinCodec;
@@ -41,7 +41,6 @@ import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
 import io.tempo.querier.job.Task;
-import io.tempo.querier.remote.v08.LegacyFacts;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -53,6 +52,9 @@ import java.util.Set;
 
 /** Jobs as messages. */
 final class JobCodec {
+
+    /** The number of the field in which version 0.7 limited a search to some traces. */
+    private static final int RESERVED_IDS_FIELD = 21;
 
     private JobCodec() {}
 
@@ -158,7 +160,7 @@ final class JobCodec {
                 .setInstant(request.instant())
                 .setMaxExemplars(request.maxExemplars())
                 .setMaxBytes(request.maxBytes())
-                .setEncoding(request.encoding().number()).setWholeSides(task.wholeSides())
+                .setEncoding(PartialSeries.ENCODING).setWholeSides(task.wholeSides())
                 .build();
     }
 
@@ -170,8 +172,7 @@ final class JobCodec {
     private static FactTask rows(JobMessage job) {
         try {
             return new FactTask(
-                    FactQueryCodec.decode(
-                            job.hasRows() ? LegacyFacts.readQuery(job.getRows()) : job.getRowsQuery()), queryStartNanos(job));
+                    FactQueryCodec.decode(job.getRowsQuery()), queryStartNanos(job));
         } catch (IOException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
@@ -250,7 +251,7 @@ final class JobCodec {
         return switch (message.getTaskCase()) {
             case SEARCH -> search(message.getSearch());
             case SERIES -> series(message.getSeries());
-            case ROWS_QUERY, ROWS -> rows(message);
+            case ROWS_QUERY -> rows(message);
             case JOIN_QUERY -> join(message);
             case INDEX -> IndexJobCodec.decode(message.getIndex(), new TenantId(message.getTenant()));
             case NAMES -> names(message.getNames());
@@ -291,7 +292,11 @@ final class JobCodec {
     }
 
     private static SearchTask search(SearchMessage message) {
-        SearchTask task = new SearchTask(
+        // To ignore this field would return traces that the sender has not asked for.
+        if (message.getUnknownFields().hasField(RESERVED_IDS_FIELD)) {
+            throw new IllegalArgumentException("its sender " + JobExecution.TOO_OLD);
+        }
+        return new SearchTask(
                 message.getQuery().isEmpty()
                         ? new SearchTask.Question.Tags(
                                 message.getTagsMap(), message.getMinNanos(), message.getMaxNanos())
@@ -308,12 +313,12 @@ final class JobCodec {
                                 ? Optional.of(Positions.decode(message.getAfter()))
                                 : Optional.empty(),
                         0);
-        // Only the query-frontends of version 0.7 send ids.
-        List<TraceId> ids = message.getIdsList().stream().map(Positions::id).toList();
-        return ids.isEmpty() ? task : task.among(Set.copyOf(ids)::contains);
     }
 
     private static SeriesTask series(SeriesMessage message) {
+        if (message.getEncoding() < PartialSeries.ENCODING) {
+            throw new IllegalArgumentException("its sender " + JobExecution.TOO_OLD);
+        }
         return new SeriesTask(
                 message.getQuery(),
                 new MetricsRequest(
@@ -324,8 +329,7 @@ final class JobCodec {
                                 message.getStepsFromStart()),
                         message.getInstant(),
                         message.getMaxExemplars(),
-                        message.getMaxBytes(),
-                        SeriesEncoding.upTo(message.getEncoding())), message.getWholeSides());
+                        message.getMaxBytes()), message.getWholeSides());
     }
 
     private static TagNamesTask names(TagNamesMessage message) {

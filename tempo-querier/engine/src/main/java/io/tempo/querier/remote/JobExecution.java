@@ -10,17 +10,16 @@ import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.SeriesLimitException;
-import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.SplitJobException;
-import io.tempo.querier.remote.v08.LegacyFacts;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 
 /**
@@ -31,6 +30,9 @@ import java.util.concurrent.CancellationException;
 record JobExecution(int maxMessageBytes) {
 
     private static final Logger log = LoggerFactory.getLogger(JobExecution.class);
+
+    /** Ends the message about a process whose release is no longer supported. */
+    static final String TOO_OLD = "runs a release before 0.9; upgrade one release at a time";
 
     /** What does a job. */
     @FunctionalInterface
@@ -55,9 +57,6 @@ record JobExecution(int maxMessageBytes) {
             JobResult result = work.run(job, control);
             JobDone.Builder done =
                     AnswerCodec.encode(result, job).setPartitions(job.scope().partitionCount());
-            if (message.hasRows()) {
-                done.setRows(LegacyFacts.writeResult(((Answer.Rows) result.answer()).rows()));
-            }
             int bytes = done.buildPartial().getSerializedSize();
             return bytes <= maxMessageBytes
                     ? RecentJobOutcome.newBuilder().setDone(done)
@@ -103,7 +102,11 @@ record JobExecution(int maxMessageBytes) {
      * job requires. It has then ignored the fields that it does not know.
      */
     static RecentJobOutcome checkFeatures(Job job, RecentJobOutcome outcome) {
-        return JobFeature.ofMask(outcome.getFeatures()).containsAll(job.requiredFeatures())
+        Set<JobFeature> features = JobFeature.ofMask(outcome.getFeatures());
+        if (!features.containsAll(JobFeature.MINIMUM)) {
+            return failure(JobFailureKind.LOST, "it " + TOO_OLD).build();
+        }
+        return features.containsAll(job.requiredFeatures())
                 ? outcome
                 : failure(JobFailureKind.LOST, "its version does not support the job").build();
     }

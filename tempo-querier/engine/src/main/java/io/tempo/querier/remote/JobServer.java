@@ -25,7 +25,6 @@ import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.StoredSections;
-import io.tempo.querier.remote.v08.LegacyFacts;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -153,6 +152,12 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
                 refuse("repeated or invalid hello message with " + hello.getSlots() + " slots");
                 return;
             }
+            if (!JobFeature.ofMask(hello.getFeatures()).containsAll(JobFeature.MINIMUM)) {
+                String reason = "querier " + hello.getQuerier() + " " + JobExecution.TOO_OLD;
+                log.warn("refused a connection: {}", reason);
+                refuse(reason);
+                return;
+            }
             synchronized (this) {
                 name = hello.getQuerier();
                 features = JobFeature.ofMask(hello.getFeatures());
@@ -251,7 +256,7 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
                                     JobGiven.newBuilder()
                                             .setId(id)
                                             .setFloorNanos(job.assignment.control().floorNanos())
-                                            .setJob(LegacyFacts.encodeFor(features, JobCodec.encode(job.sent))))
+                                            .setJob(JobCodec.encode(job.sent)))
                             .build();
             int bytes = message.getSerializedSize();
             if (bytes > maxJobBytes) {

@@ -175,8 +175,6 @@ final class LiveStoreCalls implements AutoCloseable {
         JobResult result;
         try {
             result = AnswerCodec.decode(outcome.getDone(), job);
-        } catch (SplitJobException e) {
-            throw e;
         } catch (RuntimeException e) {
             problem(member, "invalid response: " + e.getMessage());
             return false;

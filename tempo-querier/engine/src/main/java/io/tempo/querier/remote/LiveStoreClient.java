@@ -21,7 +21,6 @@ import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SplitJobException;
-import io.tempo.querier.remote.v08.LegacyFacts;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -185,7 +184,7 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
                             RecentJobsGrpc.RecentJobsFutureStub.class);
             stubs.put(member.address(), stub);
         }
-        return LegacyFacts.call(member.address(), message, stub::run);
+        return stub.run(message);
     }
 
     /** A live-store has answered. */

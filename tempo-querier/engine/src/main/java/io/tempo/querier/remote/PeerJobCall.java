@@ -8,7 +8,6 @@ import io.tempo.core.peers.remote.PeerClient;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.Scope;
-import io.tempo.querier.remote.v08.LegacyFacts;
 
 import java.io.IOException;
 import java.util.concurrent.CancellationException;
@@ -38,8 +37,7 @@ record PeerJobCall(PeerClient client, Member member, Job job, JobControl control
     RecentJobOutcome run() throws IOException {
         boolean readsStore = !(job.scope() instanceof Scope.Partitions);
         var stub = client.stub(member, RecentJobsGrpc.RecentJobsFutureStub.class);
-        Future<RecentJobOutcome> call =
-                client.watch(member, LegacyFacts.call(member.address(), message(), stub::run));
+        Future<RecentJobOutcome> call = client.watch(member, stub.run(message()));
         long began = System.nanoTime();
         try {
             while (true) {

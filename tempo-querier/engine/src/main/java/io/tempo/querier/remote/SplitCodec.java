@@ -14,22 +14,19 @@ import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.FactTask;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JoinTask;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceSubset;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 
 /** The parts of jobs and answers that are about split traces, as messages. */
 final class SplitCodec {
     private SplitCodec() {}
 
-    /** Whether a version that knows nothing of split traces would misunderstand a job. */
+    /** Whether a job has anything to do with split traces. */
     static boolean isNeeded(Job job) {
         return job.task() instanceof Task.OfParts
                 || job.scope() instanceof Scope.Shares
@@ -132,15 +129,6 @@ final class SplitCodec {
                         ? Optional.of(AnswerCodec.bounds(message.getTimes()))
                         : Optional.empty(),
                 message.getHashRangesList().stream().map(HashRange::ofText).toList());
-    }
-
-    /** The result of a version that has ignored all of this, marked as incomplete. */
-    static JobResult ofOlderVersion(JobResult result, Job job) {
-        List<String> problems = new ArrayList<>(result.work().unreadable());
-        problems.add("a component of an older version has judged split traces part by part");
-        return new JobResult(
-                job.task() instanceof Task.OfParts<?> task ? task.nothing() : result.answer(),
-                result.work().withUnreadable(problems));
     }
 
     static Window window(Bounds times) {

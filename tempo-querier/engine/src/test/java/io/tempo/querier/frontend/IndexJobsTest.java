@@ -16,7 +16,6 @@ import io.tempo.querier.Querier;
 import io.tempo.querier.TestQueriers;
 import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.job.IndexTask;
-import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobRunner;
 import io.tempo.querier.remote.Wire;
 
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.Timeout;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 
@@ -56,7 +54,7 @@ final class IndexJobsTest {
     }
 
     /** Connects a querier. A job that {@code intercepts} accepts has got its outcome there. */
-    private void connect(Set<JobFeature> features, Predicate<JobQueue.Assignment> intercepts) {
+    private void connect(Predicate<JobQueue.Assignment> intercepts) {
         BucketReads reads = new BucketReads();
         queriers.add(reads);
         BlockStore own =
@@ -89,11 +87,6 @@ final class IndexJobsTest {
 
                     @Override
                     public void dismiss() {}
-
-                    @Override
-                    public Set<JobFeature> features() {
-                        return features;
-                    }
                 });
     }
 
@@ -104,7 +97,7 @@ final class IndexJobsTest {
     @Test
     void eachDayFileIsReadByOneQuerierAndNotByTheFrontend() throws Exception {
         for (int i = 0; i < 3; i++) {
-            connect(JobFeature.ALL, _ -> false);
+            connect(_ -> false);
         }
         List<Object> lookups = lookups(server, true);
         List<Object> charts = charts(server, true);
@@ -117,26 +110,10 @@ final class IndexJobsTest {
     }
 
     @Test
-    void theFrontendReadsTheIndexesWhileNoQuerierCan() throws Exception {
-        connect(Set.of(), _ -> false);
-        assertResultsOfScans(kit, lookups(server, true), charts(server, true));
-        assertThat(dayFilesRead(server.reads)).hasSize(6);
-        assertThat(dayFilesRead(queriers.getFirst()))
-                .noneMatch(key -> key.startsWith(IndexStore.FOLDER));
-
-        connect(JobFeature.ALL, _ -> false);
-        assertResultsOfScans(kit, lookups(server, true), charts(server, true));
-        assertThat(dayFilesRead(queriers.getLast()))
-                .filteredOn(key -> key.startsWith(IndexStore.FOLDER))
-                .hasSize(6);
-    }
-
-    @Test
     void aLostJobRunsOnAnotherQuerierAndCountsOnce() throws Exception {
         AtomicBoolean hasLost = new AtomicBoolean();
         for (int i = 0; i < 2; i++) {
             connect(
-                    JobFeature.ALL,
                     job -> {
                         boolean loses =
                                 job.job().task() instanceof IndexTask && !hasLost.getAndSet(true);
@@ -155,9 +132,8 @@ final class IndexJobsTest {
 
     @Test
     void theFrontendRunsAJobWhoseResultDoesNotFitInAMessage() throws Exception {
-        connect(JobFeature.ALL, _ -> false);
+        connect(_ -> false);
         connect(
-                JobFeature.ALL,
                 job -> {
                     boolean isIndexJob = job.job().task() instanceof IndexTask;
                     if (isIndexJob) {

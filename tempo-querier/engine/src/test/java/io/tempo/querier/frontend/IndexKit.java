@@ -33,7 +33,6 @@ import io.tempo.querier.frontend.queue.FrontendMetrics;
 import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.frontend.queue.LocalWorkers;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobRunner;
 import io.tempo.querier.sources.RecentSource;
 
@@ -70,7 +69,6 @@ public final class IndexKit {
     public JobRunner liveStores;
     public UnaryOperator<JobRunner> wire = UnaryOperator.identity();
     public long resultCacheBytes;
-    public Set<JobFeature> features = JobFeature.ALL;
 
     /** A query-frontend with a querier, whose caches are empty at first. */
     public final class Server implements AutoCloseable {
@@ -104,7 +102,7 @@ public final class IndexKit {
                             metrics,
                             Clock.systemUTC());
             querier = new Querier(own, liveStores, scans, new IndexStore(own, 32 << 20), false);
-            workers = new LocalWorkers(queue, wire.apply(querier), 2, 2, 0, features);
+            workers = new LocalWorkers(queue, wire.apply(querier), 2, 2, 0);
         }
 
         /** Takes over the changes of {@link #live}. */

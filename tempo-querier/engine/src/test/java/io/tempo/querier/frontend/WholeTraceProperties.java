@@ -199,26 +199,6 @@ final class WholeTraceProperties {
     }
 
     @Example
-    void anOlderQuerierMakesTheAnswerPartial() throws Exception {
-        Random random = new Random(1);
-        IndexKit kit = store(new CutTraces(random).pieces(false), true, random);
-        kit.wire = Wire::toOlder;
-        try (IndexKit.Server server = kit.server()) {
-            for (String query : List.of("{ } > { }", "{ }")) {
-                SearchAnswer answer =
-                        server.frontend.search(
-                                FrontendKit.query(), task(query, ALL_TIME, 10), unwanted());
-
-                assertThat(answer.traces()).isNotEmpty();
-                assertThat(answer.work().unreadable())
-                        .singleElement()
-                        .asString()
-                        .contains("older version");
-            }
-        }
-    }
-
-    @Example
     void tooManyPartsMakeTheAnswerPartialAndNoSpanIsLost() throws Exception {
         Random random = new Random(1);
         CutTraces data = new CutTraces(random);

@@ -38,7 +38,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -55,7 +54,6 @@ final class ReadPlannerTest {
     /** What the planner has asked for, in its order. */
     private final List<Class<?>> needs = new ArrayList<>();
 
-    private Set<JobFeature> features = JobFeature.ALL;
     private Predicate<SourceSlice> matching = _ -> true;
 
     private final ErrorsByBlock storedErrors = new ErrorsByBlock(10);
@@ -74,7 +72,8 @@ final class ReadPlannerTest {
             try {
                 return step.of(
                         new ReadPlanner(
-                                new SourceStatistics(features, times, matches, errors, ranges),
+                                new SourceStatistics(
+                                        JobFeature.ALL, times, matches, errors, ranges),
                                 ReadBudget.DEFAULT));
             } catch (MissingStatistics missing) {
                 needs.add(missing.need().getClass());
@@ -224,8 +223,6 @@ final class ReadPlannerTest {
                         JoinGroups.class, groups -> assertThat(groups.count()).isEqualTo(4));
         assertThat(facts(all, over(6), true, true).join()).isEqualTo(IN_FRONTEND);
         assertThat(facts(blocks(6, 200_000), over(6), false, false).join()).isEqualTo(IN_FRONTEND);
-        features = Set.of();
-        assertThat(facts(all, over(6), false, false).join()).isEqualTo(IN_FRONTEND);
     }
 
     @Test

@@ -1,28 +1,36 @@
 package io.tempo.querier.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.index.search.Stripes;
+import io.tempo.core.jobs.JobDone;
 import io.tempo.core.jobs.JobFailureKind;
 import io.tempo.core.jobs.JobMessage;
 import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.model.TraceId;
-import io.tempo.core.model.TraceIds;
+import io.tempo.core.traceql.metrics.MetricsRequest;
+import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.frontend.FrontendKit;
+import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
+import io.tempo.querier.job.JobFeature;
+import io.tempo.querier.job.JobResult;
+import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.PatientControl;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
+import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SourceSlice;
 import io.tempo.querier.job.SpanFilter;
-import io.tempo.querier.job.TableVisitor;
+import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.Task;
 
@@ -125,21 +133,67 @@ final class JobExecutionTest {
     }
 
     @Test
-    void aSearchOfAnEarlierFrontendWantsOnlyTheTracesThatItNames() {
-        TraceId named = new TraceId(0, 1);
+    void jobsOfOldReleasesAreRefused() {
         SearchTask all =
                 new SearchTask(
                         new SearchTask.Question.TraceQlQuery("{ }"),
                         new SearchTask.Limits(1, 10, 1, 1, 1 << 20));
         Job job = new Job.Scan(new TenantId("t"), all, new Scope.Places(List.of(), List.of()));
-        JobMessage.Builder message = JobCodec.encode(job).toBuilder();
-        message.getSearchBuilder().addIds(ByteString.copyFrom(named.toBytes()));
+        JobMessage.Builder withIds = JobCodec.encode(job).toBuilder();
+        withIds.getSearchBuilder().setUnknownFields(bytesInField(21));
+        JobMessage.Builder oldSeries = JobCodec.encode(job).toBuilder();
+        oldSeries.getSeriesBuilder().setEncoding(3);
+        JobMessage.Builder oldFacts =
+                JobCodec.encode(job).toBuilder().clearSearch().setUnknownFields(bytesInField(41));
 
-        SearchTask decoded = (SearchTask) JobCodec.decode(message.build()).task();
+        assertThatThrownBy(() -> JobCodec.decode(withIds.build()))
+                .hasMessageContaining("upgrade one release at a time");
+        assertThatThrownBy(() -> JobCodec.decode(oldSeries.build()))
+                .hasMessageContaining("upgrade one release at a time");
+        assertThatThrownBy(() -> JobCodec.decode(oldFacts.build()))
+                .hasMessageContaining("expected a sender of this or the previous release");
+    }
 
-        TableVisitor<?> visitor = decoded.begin(CONTROL, () -> TraceIds.NONE);
-        assertThat(visitor.wants(named, 5, 1)).isTrue();
-        assertThat(visitor.wants(new TraceId(0, 2), 5, 1)).isFalse();
+    private static UnknownFieldSet bytesInField(int number) {
+        ByteString bytes = ByteString.copyFrom(new byte[16]);
+        return UnknownFieldSet.newBuilder()
+                .addField(number, UnknownFieldSet.Field.newBuilder().addLengthDelimited(bytes).build())
+                .build();
+    }
+
+    @Test
+    void aResultWithoutFeaturesIsRefused() {
+        RecentJobOutcome.Builder outcome =
+                RecentJobOutcome.newBuilder().setDone(JobDone.getDefaultInstance());
+
+        assertThat(JobExecution.checkFeatures(seriesJob(), outcome.build()).getFailed().getMessage())
+                .isEqualTo("it runs a release before 0.9; upgrade one release at a time");
+        outcome.setFeatures(0b1_0000_0011);
+        assertThat(JobExecution.checkFeatures(seriesJob(), outcome.build()).hasDone()).isTrue();
+    }
+
+    /** Without these, version 0.10 would fall back to older formats or distrust the result. */
+    @Test
+    void messagesKeepTheFieldsThatVersion010Checks() {
+        Job job = seriesJob();
+        JobMessage message = JobCodec.encode(job);
+        JobResult result =
+                new JobResult(new Answer.Series(((SeriesTask) job.task()).plan().empty()), JobWork.NONE);
+
+        JobDone done = new JobExecution(1 << 20).run(message, CONTROL, (_, _) -> result).getDone();
+
+        assertThat(message.getSeries().getEncoding()).isEqualTo(4);
+        assertThat(done.getSeries().byteAt(0)).isEqualTo((byte) 4);
+        assertThat(done.getKnowsSplitTraces()).isTrue();
+        assertThat(done.getPartitions()).isEqualTo(2);
+        assertThat(JobFeature.toMask(JobFeature.ALL)).isEqualTo(0b11_0000_0011);
+    }
+
+    private static Job seriesJob() {
+        return new Job.Scan(
+                new TenantId("t"),
+                new SeriesTask("{ } | rate()", new MetricsRequest(TimeAxis.instant(1, 10), true, 0, 1 << 20)),
+                new Scope.Partitions(List.of(3, 4), StoredBlocks.NONE));
     }
 
     @Test

@@ -6,8 +6,13 @@ import com.linecorp.armeria.client.Endpoint;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 
+import io.grpc.stub.StreamObserver;
 import io.tempo.core.config.GrpcClientConfig;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.jobs.FrontendMessage;
+import io.tempo.core.jobs.JobsGrpc;
+import io.tempo.core.jobs.QuerierHello;
+import io.tempo.core.jobs.QuerierMessage;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.GrpcChannels;
 import io.tempo.core.testing.Eventually;
@@ -115,6 +120,41 @@ final class JobServerTest {
         @Override
         public void returned() {
             outcome.complete("returned");
+        }
+    }
+
+    @Test
+    void aQuerierWithoutFeaturesIsRefused() throws Exception {
+        Refusal frontend = new Refusal();
+        channels.client(Endpoint.of("127.0.0.1", server.activeLocalPort()), JobsGrpc.JobsStub.class)
+                .pull(frontend)
+                .onNext(
+                        QuerierMessage.newBuilder()
+                                .setHello(QuerierHello.newBuilder().setQuerier("old").setSlots(5))
+                                .build());
+
+        assertThat(frontend.error.get())
+                .hasMessageContaining("querier old runs a release before 0.9");
+        assertThat(kit.queue.slots()).isOne();
+    }
+
+    /** Records the error that ends a stream, and fails if a message arrives instead. */
+    private static final class Refusal implements StreamObserver<FrontendMessage> {
+        final CompletableFuture<Throwable> error = new CompletableFuture<>();
+
+        @Override
+        public void onNext(FrontendMessage message) {
+            error.completeExceptionally(new AssertionError("accepted: " + message));
+        }
+
+        @Override
+        public void onError(Throwable cause) {
+            error.complete(cause);
+        }
+
+        @Override
+        public void onCompleted() {
+            error.completeExceptionally(new AssertionError("ended without an error"));
         }
     }
 

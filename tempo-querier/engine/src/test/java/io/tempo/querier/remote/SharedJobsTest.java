@@ -1,22 +1,16 @@
 package io.tempo.querier.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
-import io.tempo.core.jobs.JobDone;
 import io.tempo.core.jobs.JobFailed;
 import io.tempo.core.jobs.JobFailureKind;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.querier.frontend.FrontendKit;
-import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.Scope;
-import io.tempo.querier.job.SplitJobException;
 import io.tempo.querier.job.StoredBlocks;
 import io.tempo.querier.job.Task;
 
@@ -127,17 +121,6 @@ final class SharedJobsTest extends LiveStoresFixture {
     void anAnswerThatFitsNoMessageComesByPartition() throws Exception {
         sharedBy(full(new LiveStoreServer.Settings(4, 10, 16 << 20, 50_000)));
         assertThat(kit.searchText("{ }", FrontendKit.TRACES)).hasLineCount(FrontendKit.TRACES);
-    }
-
-    @Test
-    void anOlderVersionsAnswerForTheFirstPartitionDoesNotCountForAll() {
-        JobDone older =
-                AnswerCodec.encode(
-                                new JobResult(new Answer.Places(List.of()), JobWork.NONE), jobOn(3))
-                        .build();
-        assertThat(AnswerCodec.decode(older, jobOn(3)).work()).isEqualTo(JobWork.NONE);
-        assertThatThrownBy(() -> AnswerCodec.decode(older, jobOn(3, 4)))
-                .isInstanceOf(SplitJobException.class);
     }
 
     @Test

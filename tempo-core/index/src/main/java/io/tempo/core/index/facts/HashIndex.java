@@ -1,10 +1,7 @@
 package io.tempo.core.index.facts;
 
-import io.tempo.core.index.file.PageInput;
-import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.model.SeededHash;
 
-import java.io.IOException;
 import java.util.Arrays;
 import java.util.stream.LongStream;
 
@@ -83,23 +80,5 @@ public final class HashIndex {
     /** Returns the approximate heap size in bytes. */
     public long memoryBytes() {
         return (long) Long.BYTES * hashes.length + (long) Integer.BYTES * slots.length;
-    }
-
-    /** Writes the hashes in the order of their numbers. */
-    public void write(PageOutput out) {
-        out.writeVarint(size);
-        for (int number = 0; number < size; number++) {
-            out.writeLong(hashes[number]);
-        }
-    }
-
-    /** Reads what {@link #write} wrote. */
-    public static HashIndex read(PageInput in) throws IOException {
-        int size = in.readCount();
-        HashIndex index = new HashIndex(size);
-        for (int number = 0; number < size; number++) {
-            index.add(in.readLong());
-        }
-        return index;
     }
 }

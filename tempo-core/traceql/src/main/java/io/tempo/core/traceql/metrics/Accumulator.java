@@ -18,10 +18,7 @@ abstract sealed class Accumulator permits Counts, Extremes, Sums, Buckets, Sketc
             case MAX_OVER_TIME -> new Extremes(true, intervals, memory);
             case SUM_OVER_TIME, AVG_OVER_TIME -> new Sums(intervals, memory);
             case HISTOGRAM_OVER_TIME -> new Buckets(intervals, memory);
-            case QUANTILE_OVER_TIME ->
-                    unit.request().encoding() == SeriesEncoding.V1
-                            ? new Buckets(intervals, memory)
-                            : new Sketches(intervals, unit.extrapolated(), memory, memory.share());
+            case QUANTILE_OVER_TIME -> new Sketches(intervals, unit.extrapolated(), memory, memory.share());
         };
     }
 

@@ -123,6 +123,10 @@ final class ComparedSeries extends UnitSeries {
         sampleFactors = new double[] {1, 1};
     }
 
+    boolean isSampled() {
+        return sampled[BASELINE] > 0 || sampled[SELECTION] > 0;
+    }
+
     /** As {@link PartialSeries#rareSides}. */
     int rareSides() {
         int sides = 0;
@@ -302,7 +306,7 @@ final class ComparedSeries extends UnitSeries {
                             + " most frequent attributes, and counts of the rarer ones among them"
                             + " may be too low. Filter the spans to see others");
         }
-        if (sampled[BASELINE] > 0 || sampled[SELECTION] > 0) {
+        if (isSampled()) {
             warnings.add(
                     "compare() estimated attributes with many values, instrumentation and child"
                             + " counts from a sample of each side; with (sample=false) counts all"
@@ -441,14 +445,9 @@ final class ComparedSeries extends UnitSeries {
 
     @Override
     void write(CodedOutputStream out) throws IOException {
-        if (unit.request().encoding().isAtLeast(SeriesEncoding.V3)) {
-            // One number, which 0.6 reads as a boolean.
-            out.writeUInt64NoTag((long) sampled[SELECTION] << Integer.SIZE | sampled[BASELINE]);
-        }
-        if (unit.request().encoding() != SeriesEncoding.V1) {
-            out.writeBoolNoTag(hasShortenedValues);
-            out.writeBoolNoTag(hasDroppedAttributes);
-        }
+        out.writeUInt64NoTag((long) sampled[SELECTION] << Integer.SIZE | sampled[BASELINE]);
+        out.writeBoolNoTag(hasShortenedValues);
+        out.writeBoolNoTag(hasDroppedAttributes);
         out.writeUInt32NoTag(attributes.size());
         for (Map.Entry<String, Occurrences> entry : attributes.entrySet()) {
             out.writeStringNoTag(entry.getKey());
@@ -459,22 +458,18 @@ final class ComparedSeries extends UnitSeries {
                 out.writeByteArrayNoTag(value.getKey().toByteArray());
                 value.getValue().copyTo(scratch);
                 scratch.write(out);
-                if (unit.request().encoding().isAtLeast(SeriesEncoding.V4)) {
-                    out.writeUInt32NoTag(value.getValue().seenOnce);
-                }
+                out.writeUInt32NoTag(value.getValue().seenOnce);
             }
         }
     }
 
     @Override
-    void read(CodedInputStream in, SeriesEncoding encoding, AxisShift shift) throws IOException {
-        long both = encoding.isAtLeast(SeriesEncoding.V3) ? in.readUInt64() : 0;
+    void read(CodedInputStream in, AxisShift shift) throws IOException {
+        long both = in.readUInt64();
         sampled[BASELINE] = (int) both;
         sampled[SELECTION] = (int) (both >>> Integer.SIZE);
-        if (encoding != SeriesEncoding.V1) {
-            hasShortenedValues = in.readBool();
-            hasDroppedAttributes = in.readBool();
-        }
+        hasShortenedValues = in.readBool();
+        hasDroppedAttributes = in.readBool();
         int names = Encoded.count(in);
         for (int n = 0; n < names; n++) {
             String name = in.readString();
@@ -490,11 +485,7 @@ final class ComparedSeries extends UnitSeries {
             for (int v = 0; v < values; v++) {
                 AnyValue value = AnyValue.parseFrom(in.readByteArray());
                 scratch.read(in);
-                add(
-                        occurrences,
-                        value,
-                        scratch,
-                        encoding.isAtLeast(SeriesEncoding.V4) ? in.readUInt32() : 0);
+                add(occurrences, value, scratch, in.readUInt32());
             }
         }
     }

@@ -7,19 +7,12 @@ public final class Distribution {
 
     private final List<byte[]> sketches;
     private final int scale;
-    private final int countPerSpan;
     private final double unit;
 
-    Distribution(List<byte[]> sketches, int scale, int countPerSpan, double unit) {
+    Distribution(List<byte[]> sketches, int scale, double unit) {
         this.sketches = sketches;
         this.scale = scale;
-        this.countPerSpan = countPerSpan;
         this.unit = unit;
-    }
-
-    /** The number of values; fractional if the query extrapolates. */
-    public double count() {
-        return (double) sketches.stream().mapToLong(Distribution::total).sum() / countPerSpan;
     }
 
     /** A quantile from 0 to 1, in the unit of the series; 0 if there are no values. */

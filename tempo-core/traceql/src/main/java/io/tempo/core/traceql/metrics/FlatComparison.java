@@ -72,13 +72,10 @@ public final class FlatComparison {
         this.weights = new double[2][rowGroup.traceCount()];
     }
 
-    /**
-     * Flat tables have times in whole seconds, and older query-frontends cannot report a sample.
-     */
-    static boolean isPossible(MetricsUnit unit, MetricsFunction.Compare function) {
+    /** Flat tables have times only in whole seconds, and lack most attributes. */
+    static boolean isPossible(MetricsFunction.Compare function) {
         return function.startNanos() % SECOND_NANOS == 0
                 && function.endNanos() % SECOND_NANOS == 0
-                && unit.request().encoding() == SeriesEncoding.LATEST
                 && !ComparedRun.selection(function).readsAllAttributes();
     }
 

@@ -163,7 +163,7 @@ final class GroupedSeries extends UnitSeries {
     }
 
     @Override
-    void read(CodedInputStream in, SeriesEncoding encoding, AxisShift shift) throws IOException {
+    void read(CodedInputStream in, AxisShift shift) throws IOException {
         int count = Encoded.count(in);
         for (int g = 0; g < count; g++) {
             SeriesKey key = SeriesKey.read(in, function.by().size());
@@ -171,11 +171,7 @@ final class GroupedSeries extends UnitSeries {
             if (groups.containsKey(key)) {
                 throw new IOException("a group occurs twice");
             }
-            if (encoding == SeriesEncoding.V1 && accumulator instanceof Sketches sketches) {
-                sketches.readHistogram(group(key), in);
-            } else {
-                accumulator.read(group(key), in, shift);
-            }
+            accumulator.read(group(key), in, shift);
         }
         int candidates = Encoded.count(in);
         for (int i = 0; i < candidates; i++) {

@@ -183,7 +183,7 @@ public final class MetricsPlan {
         for (MetricsUnit unit : units) {
             unit.fields().forEach(field -> columns.addAll(PlanColumns.of(field)));
             if (unit.function() instanceof MetricsFunction.Compare compare) {
-                if (!maySample || !FlatComparison.isPossible(unit, compare)) {
+                if (!maySample || !FlatComparison.isPossible(compare)) {
                     return Optional.empty();
                 }
                 columns.addAll(ComparedRun.selectionColumns(compare));
@@ -223,9 +223,7 @@ public final class MetricsPlan {
         boolean sameEdges =
                 request.instant()
                         || (own.originNanos() - other.originNanos()) % own.stepNanos() == 0;
-        return sameEdges
-                && request.encoding() == SeriesEncoding.LATEST
-                && units.stream().allMatch(unit -> unit.canReuse(other, starts));
+        return sameEdges && units.stream().allMatch(unit -> unit.canReuse(other, starts));
     }
 
     /** Whether a table may contribute, by its statistics, dictionaries and bloom filters. */

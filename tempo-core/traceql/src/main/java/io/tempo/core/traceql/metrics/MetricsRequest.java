@@ -9,15 +9,8 @@ import static java.util.Objects.requireNonNull;
  * @param instant whether one value for the whole time is asked for; the axis then has one interval
  * @param maxExemplars exemplars of an answer; hints may ask for fewer, never more
  * @param maxBytes heap bytes that the series of one partial result may take
- * @param encoding the newest that the receiver of partial results reads
  */
-public record MetricsRequest(
-        TimeAxis axis, boolean instant, int maxExemplars, long maxBytes, SeriesEncoding encoding) {
-
-    /** A request of this release. */
-    public MetricsRequest(TimeAxis axis, boolean instant, int maxExemplars, long maxBytes) {
-        this(axis, instant, maxExemplars, maxBytes, SeriesEncoding.LATEST);
-    }
+public record MetricsRequest(TimeAxis axis, boolean instant, int maxExemplars, long maxBytes) {
 
     /**
      * @throws IllegalArgumentException if a number is negative, or an instant query has several

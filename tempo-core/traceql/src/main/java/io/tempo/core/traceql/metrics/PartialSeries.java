@@ -16,6 +16,9 @@ import java.util.function.LongConsumer;
  */
 public final class PartialSeries {
 
+    /** The version of {@link #toBytes}, and its first byte. Releases since 0.8 read it. */
+    public static final int ENCODING = 4;
+
     private final MetricsPlan plan;
     private final SeriesMemory memory;
     private final List<UnitSeries> units = new ArrayList<>();
@@ -97,20 +100,22 @@ public final class PartialSeries {
         return units.getFirst() instanceof ComparedSeries compared ? compared.rareSides() : 0;
     }
 
+    /** Whether {@code compare} has estimated some attributes from a sample of the traces. */
+    public boolean hasSampledSides() {
+        return units.getFirst() instanceof ComparedSeries compared && compared.isSampled();
+    }
+
     /** Sentences for the user about what is less exact or complete than usual; mostly none. */
     public List<String> warnings() {
         return units.stream().flatMap(unit -> unit.warnings().stream()).distinct().toList();
     }
 
-    /**
-     * Encoded, for {@link #fromBytes} in another process, in the {@link SeriesEncoding} of the
-     * request.
-     */
+    /** Encoded, for {@link #fromBytes} in another process. */
     public byte[] toBytes() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         try {
-            out.write((byte) plan.request().encoding().number());
+            out.write((byte) ENCODING);
             out.writeFixed64NoTag(plan.fingerprint(plan.request().axis()));
             for (UnitSeries unit : units) {
                 unit.write(out);
@@ -145,15 +150,14 @@ public final class PartialSeries {
             CodedInputStream in = CodedInputStream.newInstance(bytes);
             in.pushLimit(bytes.length);
             int number = in.readRawByte();
-            int newest = plan.request().encoding().number();
-            if (number < 1 || number > newest) {
-                throw new IOException("encoding " + number + ", expected 1 to " + newest);
+            if (number != ENCODING) {
+                throw new IOException("encoding " + number + ", expected " + ENCODING);
             }
             if (in.readFixed64() != plan.fingerprint(axis)) {
                 throw new IOException("they belong to another query");
             }
             for (UnitSeries unit : series.units) {
-                unit.read(in, SeriesEncoding.upTo(number), shift);
+                unit.read(in, shift);
             }
             if (!in.isAtEnd()) {
                 throw new IOException(in.getBytesUntilLimit() + " bytes too many");

@@ -31,11 +31,6 @@ public final class SketchKeys {
         return Math.copySign(Double.longBitsToDouble(bits), key);
     }
 
-    /** The key at scale 0 of the bucket that ends at 2<sup>exponent</sup>. */
-    static int ofExponent(int exponent) {
-        return exponent + Double.MAX_EXPONENT;
-    }
-
     /** The key of positive infinity, which is the largest. */
     static int max(int scale) {
         return coarser(of(Double.POSITIVE_INFINITY), FINEST_SCALE - scale);

@@ -15,8 +15,7 @@ import java.util.Optional;
  *
  * <p>All sketches have one scale: the finest at which they fit their share of the memory. Counts
  * are integers and sketches only grow, so neither that scale nor any quantile depends on how the
- * spans were divided into jobs. Histograms from a process of an earlier release are sketches of
- * scale 0.
+ * spans were divided into jobs.
  */
 final class Sketches extends Accumulator {
 
@@ -38,7 +37,6 @@ final class Sketches extends Accumulator {
 
     private int groups;
     private int scale = SketchKeys.FINEST_SCALE;
-    private boolean hasHistograms;
     private long bytes;
     private long reservedBytes;
 
@@ -104,7 +102,6 @@ final class Sketches extends Accumulator {
     @Override
     void add(int group, Accumulator other, int otherGroup) {
         Sketches theirs = (Sketches) other;
-        hasHistograms |= theirs.hasHistograms;
         for (int i = 0; i < intervals; i++) {
             byte[] sketch = theirs.cells[otherGroup * intervals + i];
             if (sketch != null) {
@@ -201,7 +198,6 @@ final class Sketches extends Accumulator {
                         .filter(Objects::nonNull)
                         .toList(),
                 scale,
-                countPerSpan,
                 unit);
     }
 
@@ -226,18 +222,12 @@ final class Sketches extends Accumulator {
         if (scale >= SketchKeys.ACCURATE_SCALE) {
             return Optional.empty();
         }
-        String reason =
-                hasHistograms
-                        ? "a querier or live-store of an earlier release answered with powers of"
-                                + " two, and left out floats and values below 2"
-                        : "more accurate ones need too much memory. Group by fewer attributes, or"
-                                + " use a longer step";
         return Optional.of(
                 String.format(
                         Locale.ROOT,
-                        "Quantiles may be wrong by up to %.0f%%: %s",
-                        Math.ceil(100 * SketchKeys.error(scale)),
-                        reason));
+                        "Quantiles may be wrong by up to %.0f%%: more accurate ones need too much"
+                                + " memory. Group by fewer attributes, or use a longer step",
+                        Math.ceil(100 * SketchKeys.error(scale))));
     }
 
     @Override
@@ -261,7 +251,7 @@ final class Sketches extends Accumulator {
     @Override
     void write(int group, CodedOutputStream out) throws IOException {
         out.writeUInt32NoTag(scale);
-        out.writeBoolNoTag(hasHistograms);
+        out.writeBoolNoTag(false); // an unused flag, which 0.10 expects
         for (int i = 0; i < intervals; i++) {
             byte[] sketch = cells[group * intervals + i];
             if (sketch != null) {
@@ -278,27 +268,12 @@ final class Sketches extends Accumulator {
         if (theirScale < 0 || theirScale > SketchKeys.FINEST_SCALE) {
             throw new IOException("quantile sketches of scale " + theirScale);
         }
-        hasHistograms |= in.readBool();
+        in.readBool(); // the unused flag
         for (int i = in.readUInt32(); i != 0; i = in.readUInt32()) {
             int interval = shift.apply(i - 1);
             byte[] sketch = in.readByteArray();
             Sketch.check(sketch, theirScale);
             add(group * intervals + interval, sketch, theirScale);
-        }
-    }
-
-    /** Reads a group that {@link Buckets#write} wrote, as earlier releases do for quantiles. */
-    void readHistogram(int group, CodedInputStream in) throws IOException {
-        hasHistograms = true;
-        SparseRow row = new SparseRow(intervals);
-        for (long present = in.readFixed64(); present != 0; present &= present - 1) {
-            int key = SketchKeys.ofExponent(Long.numberOfTrailingZeros(present));
-            row.read(in);
-            for (int i = 0; i < row.size; i++) {
-                long count = Math.round(row.values[i] * countPerSpan);
-                writer.add(key, Math.clamp(count, 1, Sketch.MAX_COUNT));
-                add(group * intervals + row.cells[i], writer.finish(), 0);
-            }
         }
     }
 }

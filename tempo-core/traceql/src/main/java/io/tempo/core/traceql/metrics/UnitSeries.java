@@ -31,5 +31,5 @@ abstract sealed class UnitSeries permits GroupedSeries, ComparedSeries {
     abstract void write(CodedOutputStream out) throws IOException;
 
     /** Reads what {@link #write} wrote into nothing. */
-    abstract void read(CodedInputStream in, SeriesEncoding encoding, AxisShift shift) throws IOException;
+    abstract void read(CodedInputStream in, AxisShift shift) throws IOException;
 }

@@ -1,6 +1,7 @@
 package io.tempo.core.traceql.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import io.tempo.core.columns.SpanTable;
@@ -32,7 +33,7 @@ class QuantileProperties {
                                 () -> Math.exp(spread * random.nextGaussian()) * sign(random, seed))
                         .limit(1 + random.nextInt(3000))
                         .toArray();
-        MetricsPlan plan = plan(OF_X, Metrics.MANY_BYTES, SeriesEncoding.LATEST);
+        MetricsPlan plan = plan(OF_X, Metrics.MANY_BYTES);
 
         PartialSeries whole = Metrics.evaluate(plan, table(values));
 
@@ -50,7 +51,7 @@ class QuantileProperties {
     void withLittleMemoryAreCoarserAndSaySo(@ForAll long seed) {
         Random random = new Random(seed);
         double[] values = random.doubles(5000).map(x -> Math.exp(20 * x)).toArray();
-        MetricsPlan plan = plan(OF_X, 2000, SeriesEncoding.LATEST);
+        MetricsPlan plan = plan(OF_X, 2000);
 
         PartialSeries whole = Metrics.evaluate(plan, table(values));
 
@@ -62,31 +63,28 @@ class QuantileProperties {
 
     @Example
     void roundValuesComeBackExactly() {
-        MetricsPlan plan = plan(OF_DURATION, Metrics.MANY_BYTES, SeriesEncoding.LATEST);
+        MetricsPlan plan = plan(OF_DURATION, Metrics.MANY_BYTES);
         assertThat(numbers(Metrics.answer(plan, List.of(table(540e6))))).containsExactly(0.54);
         assertThat(numbers(Metrics.answer(plan, List.of(table(9.4e9))))).containsExactly(9.4);
-        MetricsPlan ofX = plan(OF_X, Metrics.MANY_BYTES, SeriesEncoding.LATEST);
+        MetricsPlan ofX = plan(OF_X, Metrics.MANY_BYTES);
         for (double x : new double[] {0, 1, 3, 201, -0.25, 1e-20, Double.POSITIVE_INFINITY}) {
             assertThat(numbers(Metrics.answer(ofX, List.of(table(x))))).containsOnly(x);
         }
     }
 
     @Example
-    void histogramsOfAnEarlierReleaseAreMergedWithAWarning() {
-        MetricsPlan earlier = plan(OF_DURATION, Metrics.MANY_BYTES, SeriesEncoding.V1);
-        MetricsPlan plan = plan(OF_DURATION, Metrics.MANY_BYTES, SeriesEncoding.LATEST);
-        byte[] histogram = Metrics.evaluate(earlier, table(540e6, 540e6, 540e6)).toBytes();
-        assertThat(histogram[0]).isEqualTo((byte) 1);
+    void seriesHaveEncoding4AndOthersAreRefused() {
+        MetricsPlan plan = plan(OF_DURATION, Metrics.MANY_BYTES);
+        byte[] bytes = Metrics.evaluate(plan, table(540e6)).toBytes();
+        assertThat(bytes[0]).isEqualTo((byte) 4);
 
-        PartialSeries all = Metrics.evaluate(plan, table(1e6, 9e9));
-        all.add(PartialSeries.fromBytes(plan, PartialSeries.fromBytes(plan, histogram).toBytes()));
-
-        assertThat(numbers(plan.finish(all)).getFirst()).isCloseTo(0.54, within(0.54 * 0.34));
-        assertThat(all.warnings()).singleElement().asString().contains("34%", "earlier release");
+        bytes[0] = 3;
+        assertThatThrownBy(() -> PartialSeries.fromBytes(plan, bytes))
+                .hasMessageContaining("encoding 3, expected 4");
     }
 
-    private static MetricsPlan plan(String query, long maxBytes, SeriesEncoding encoding) {
-        return Metrics.plan(query, new MetricsRequest(AXIS, true, 0, maxBytes, encoding));
+    private static MetricsPlan plan(String query, long maxBytes) {
+        return Metrics.plan(query, new MetricsRequest(AXIS, true, 0, maxBytes));
     }
 
     /** Spans that have the values as {@code x} and as their duration in nanoseconds. */

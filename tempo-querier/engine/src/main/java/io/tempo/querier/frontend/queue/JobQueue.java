@@ -329,9 +329,9 @@ public final class JobQueue implements AutoCloseable {
         return new QuerierKeys(some.stream().mapToLong(querier -> querier.key).toArray());
     }
 
-    /** The queriers that take jobs and have a feature. */
-    public synchronized QuerierKeys queriersWith(JobFeature feature) {
-        return keysOf(queriers.stream().filter(each -> each.slots > 0 && each.features.contains(feature)).toList());
+    /** The queriers that take jobs and have some features. */
+    public synchronized QuerierKeys queriersWith(Set<JobFeature> features) {
+        return keysOf(queriers.stream().filter(each -> each.slots > 0 && each.features.containsAll(features)).toList());
     }
 
     /** A querier that takes jobs; {@link #close} when it does no more. Thread-safe. */
@@ -587,7 +587,7 @@ public final class JobQueue implements AutoCloseable {
 
     /** Whether a querier that takes jobs has a feature. False if there is no querier. */
     public boolean supports(JobFeature feature) {
-        return queriersWith(feature).count() > 0;
+        return queriersWith(Set.of(feature)).count() > 0;
     }
 
     /** How many jobs queriers can do at a time, all together. */

@@ -1,9 +1,7 @@
 package io.tempo.querier.frontend.queue;
 
-import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobRunner;
 
-import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -16,7 +14,6 @@ import java.util.concurrent.ThreadFactory;
  */
 public final class LocalWorkers implements AutoCloseable {
 
-    private final Set<JobFeature> features;
     private final JobRunner runner;
     private final ExecutorService threads;
     private final JobQueue.Connection connection;
@@ -26,12 +23,6 @@ public final class LocalWorkers implements AutoCloseable {
      * workers for scans that wait for a bucket.
      */
     public LocalWorkers(JobQueue queue, JobRunner runner, int width, int scans, int waitingScans) {
-        this(queue, runner, width, scans, waitingScans, JobFeature.ALL);
-    }
-
-    public LocalWorkers(
-            JobQueue queue, JobRunner runner, int width, int scans, int waitingScans, Set<JobFeature> features) {
-        this.features = features;
         this.runner = runner;
         ThreadFactory factory = Thread.ofPlatform().daemon().name("querier-", 0).factory();
         this.threads =
@@ -51,11 +42,6 @@ public final class LocalWorkers implements AutoCloseable {
             } catch (RejectedExecutionException stopping) {
                 return false;
             }
-        }
-
-        @Override
-        public Set<JobFeature> features() {
-            return features;
         }
 
         @Override

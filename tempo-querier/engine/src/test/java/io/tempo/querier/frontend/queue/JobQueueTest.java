@@ -141,7 +141,7 @@ final class JobQueueTest {
     @Test
     void aJobGoesOnlyToAQuerierWithTheFeaturesThatItRequires() throws Exception {
         kit = new FrontendKit();
-        JobFeature feature = JobFeature.ROWS_MESSAGES;
+        JobFeature feature = JobFeature.BLOCK_TIMES;
         Keeping old = new Keeping();
         old.features = JobFeature.ofMask(1L << 63);
         kit.queue.connect(4, 4, 0, old);
