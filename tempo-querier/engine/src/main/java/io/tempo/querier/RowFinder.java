@@ -13,7 +13,6 @@ import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.engine.LiteralSearch;
 import io.tempo.core.traceql.engine.QueryPlan;
-import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.TraceSubset;
 
@@ -22,8 +21,8 @@ import java.util.BitSet;
 import java.util.Optional;
 
 /**
- * Finds all rows of a row group that a search matches, at any time. It reads the block in the ways
- * of a search: see {@link ScanPlanner}. For one thread.
+ * Finds the rows of a row group whose traces match a filter of the diagnosis, regardless of their
+ * time. It executes the plan of a {@link ScanPlanner}, as {@link TableRun} does. For one thread.
  */
 final class RowFinder {
     private final SearchTask search;
@@ -54,60 +53,49 @@ final class RowFinder {
                 index.matching(rowGroup, IndexSearch.Window.NONE, search.condition());
         job.afterRead();
         TraceTable table = block.table(rowGroup, job);
-        BitSet candidates = new BitSet();
         if (stripes.isEmpty()) {
             context.did("excluded by the index");
-            return candidates;
+            return new BitSet();
         }
-        int rows = table.traceCount();
-        candidates.set(stripes.get().fromRow(rows), stripes.get().toRow(rows));
-        if (stripes.get().areFew()) {
-            context.did("narrowed by the value index");
-            return test(table, candidates);
-        }
-        return fromFlatTable(table, rowGroup, index)
-                .orElseGet(() -> test(table, narrowed(table, rowGroup, index).orElse(candidates)));
-    }
-
-    private Optional<BitSet> fromFlatTable(TraceTable table, int rowGroup, BlockIndexReader index) {
-        Optional<FlatScan> scan =
-                FlatQuery.of(QueryPlan.of(query))
-                        .flatMap(
-                                flat ->
-                                        index.read(
-                                                file ->
-                                                        FlatScan.open(
-                                                                flat, file, rowGroup, table, job)))
-                        .filter(
-                                flat ->
-                                        flat.substitutes().isEmpty()
-                                                && ScanPlanner.fetch(index, flat));
-        return scan.map(
-                flat -> {
-                    context.did(JobWork.FLAT_TABLE);
-                    job.begin(MemoryCategory.SCAN, flat.memoryBytes());
-                    context.stats().add(0, flat.spans(), flat.bytesRead());
-                    return flat.traces(filter);
-                });
-    }
-
-    /** The few rows that may match; empty if all have to be tested. */
-    private Optional<BitSet> narrowed(TraceTable table, int rowGroup, BlockIndexReader index) {
-        ScanPlanner.Plan plan =
+        ScanPlanner planner =
                 new ScanPlanner(
-                                search,
-                                job,
-                                new FragmentTests(search, TraceSubset.ALL),
-                                context.stats())
-                        .plan(index, rowGroup, table, search.begin(job, () -> TraceIds.NONE));
+                        search,
+                        FlatQuery.of(QueryPlan.of(query)),
+                        job,
+                        new FragmentTests(search, TraceSubset.ALL),
+                        context.stats());
+        ScanPlanner.Plan plan =
+                planner.plan(
+                        index,
+                        rowGroup,
+                        stripes.get(),
+                        table,
+                        search.begin(job, () -> TraceIds.NONE));
         context.did(plan.step());
         return switch (plan) {
-            case ScanPlanner.Few few -> Optional.of(few.traces());
-            case ScanPlanner.Copied some -> Optional.of(some.traces());
-            case ScanPlanner.Flat _, ScanPlanner.Scan _ ->
-                    LiteralSearch.of(search.fragmentFilters())
-                            .flatMap(text -> text.candidates(table));
+            case ScanPlanner.Striped(Stripes few, _) -> test(table, rowsOf(few, table));
+            case ScanPlanner.Flat(FlatScan scan, _) -> test(scan);
+            case ScanPlanner.Few(BitSet traces, _) -> test(table, traces);
+            case ScanPlanner.Copied(_, BitSet traces, _) -> test(table, traces);
+            case ScanPlanner.Scan _ ->
+                    test(
+                            table,
+                            LiteralSearch.of(search.fragmentFilters())
+                                    .flatMap(text -> text.candidates(table))
+                                    .orElseGet(() -> rowsOf(stripes.get(), table)));
         };
+    }
+
+    private static BitSet rowsOf(Stripes stripes, TraceTable table) {
+        BitSet rows = new BitSet();
+        rows.set(stripes.fromRow(table.traceCount()), stripes.toRow(table.traceCount()));
+        return rows;
+    }
+
+    private BitSet test(FlatScan scan) {
+        job.begin(MemoryCategory.SCAN, scan.memoryBytes());
+        context.stats().add(0, scan.spans(), scan.bytesRead());
+        return scan.traces(filter);
     }
 
     /** Runs the search on some rows; on many, in as many parts as their columns need. */

@@ -7,6 +7,7 @@ import io.tempo.core.index.copies.TraceCopyFile;
 import io.tempo.core.index.flat.FlatQuery;
 import io.tempo.core.index.flat.FlatScan;
 import io.tempo.core.index.rows.Filters;
+import io.tempo.core.index.search.Stripes;
 import io.tempo.core.memory.MemoryCategory;
 import io.tempo.core.search.MatchingTraces;
 import io.tempo.core.search.SearchRequest;
@@ -38,11 +39,13 @@ import java.util.stream.IntStream;
  * are read only for its traces. For one thread.
  *
  * <ol>
+ *   <li>A few stripes are read, if the value index has located the wanted value in them.
  *   <li>The flat table answers, if it has all columns.
  *   <li>A few traces are read, if the flat table finds them for one of the query's filters, or the
  *       one column of an attribute with many values does, or those of exceptions, or the time
  *       range. They come from the copy file if it has them all.
- *   <li>The flat table answers, with the attributes that it lacks from the block.
+ *   <li>The flat table answers, with the attributes that it lacks from the block. A search never
+ *       does this.
  *   <li>The row group is scanned.
  * </ol>
  */
@@ -56,7 +59,7 @@ final class ScanPlanner {
 
     private final Task.OfTables<?> task;
     private final JobResources job;
-    private final FragmentTests partTests;
+    private final FragmentTests fragmentTests;
     private final SearchStats stats;
     private final Optional<FlatQuery> flatQuery;
     private final List<Pipeline> filters;
@@ -66,6 +69,8 @@ final class ScanPlanner {
     sealed interface Plan {
         String step();
     }
+
+    record Striped(Stripes stripes, String step) implements Plan {}
 
     record Flat(FlatScan scan, String step) implements Plan {}
 
@@ -78,14 +83,19 @@ final class ScanPlanner {
     /** The flat table's view of one of the {@link #filters}. */
     private record Probe(int filter, FlatScan scan) {}
 
+    /** Creates a planner; {@code flatQuery} is empty if no flat table can give the result. */
     ScanPlanner(
-            Task.OfTables<?> task, JobResources job, FragmentTests partTests, SearchStats stats) {
+            Task.OfTables<?> task,
+            Optional<FlatQuery> flatQuery,
+            JobResources job,
+            FragmentTests fragmentTests,
+            SearchStats stats) {
 
         this.task = task;
         this.job = job;
-        this.partTests = partTests;
+        this.fragmentTests = fragmentTests;
         this.stats = stats;
-        this.flatQuery = task.flatQuery();
+        this.flatQuery = flatQuery;
         this.filters = task.canFail() ? List.of() : FragmentTests.pipelinesOf(task);
         this.flatFilters = filters.stream().map(FlatQuery::ofConditions).toList();
     }
@@ -93,9 +103,18 @@ final class ScanPlanner {
     /**
      * Plans the row group with that {@code number}, of which {@code table} has all traces.
      *
+     * @param stripes those in which the value index has located all possible matches
      * @throws java.io.UncheckedIOException if the block cannot be read
      */
-    Plan plan(BlockIndexReader index, int number, TraceTable table, TableVisitor<?> visitor) {
+    Plan plan(
+            BlockIndexReader index,
+            int number,
+            Stripes stripes,
+            TraceTable table,
+            TableVisitor<?> visitor) {
+        if (stripes.areFew()) {
+            return new Striped(stripes, "narrowed by the value index");
+        }
         if (!task.usesIndex()) {
             return new Scan("scanned: index=false");
         }
@@ -134,7 +153,7 @@ final class ScanPlanner {
                 return few.get();
             }
         }
-        if (flat.isPresent() && fetch(index, flat.get())) {
+        if (!(task instanceof SearchTask) && flat.isPresent() && fetch(index, flat.get())) {
             return new Flat(flat.get(), "answered from the flat table and attributes of the block");
         }
         return new Scan(
@@ -142,7 +161,7 @@ final class ScanPlanner {
     }
 
     /** Whether the pages of a flat table could be read. */
-    static boolean fetch(BlockIndexReader index, FlatScan scan) {
+    private static boolean fetch(BlockIndexReader index, FlatScan scan) {
         return index.read(
                         _ -> {
                             scan.fetch();
@@ -165,7 +184,7 @@ final class ScanPlanner {
             if (index.read(_ -> Optional.of(probe.scan.passesAtMost(maxRows))).orElse(false)
                     && fetch(index, probe.scan)) {
                 BitSet traces = probe.scan.traces();
-                partTests.addFilter(probe.filter, table, traces);
+                fragmentTests.addFilter(probe.filter, table, traces);
                 possible.and(traces);
                 Optional<Plan> few =
                         narrowed(index, rowGroup, table, possible, "narrowed by the flat table");
@@ -210,7 +229,7 @@ final class ScanPlanner {
                         LiteralSearch.of(List.of(filter))
                                 .flatMap(search -> search.candidates(table))
                                 .orElseGet(() -> passing(condition, table));
-                partTests.addFilter(i, table, traces);
+                fragmentTests.addFilter(i, table, traces);
                 return narrowed(index, rowGroup, table, traces, "narrowed by exceptions");
             }
         }
@@ -235,7 +254,7 @@ final class ScanPlanner {
                                             job,
                                             () -> withText(field, test.right(), table))
                                     .orElseGet(() -> passing(condition, table));
-                    partTests.addFilter(probe.filter, table, traces);
+                    fragmentTests.addFilter(probe.filter, table, traces);
                     possible.and(traces);
                     if (areFew(possible, table)) {
                         return Optional.of(new Few(possible, "narrowed by " + field.text()));

@@ -78,7 +78,7 @@ final class TableRun {
         this.subset = subset;
         this.partTests = new FragmentTests(task, subset);
         this.literal = LiteralSearch.of(task.fragmentFilters());
-        this.planner = new ScanPlanner(task, job, partTests, stats);
+        this.planner = new ScanPlanner(task, task.flatQuery(), job, partTests, stats);
         this.skipped = subset.without();
         this.visitor = task.begin(job, () -> skipped);
         this.job = job;
@@ -191,22 +191,22 @@ final class TableRun {
     }
 
     private void visit(BlockReader block, int rowGroup, Stripes stripes, BlockIndexReader index) {
-        if (stripes.areFew()) {
-            steps.merge("narrowed by the value index", 1, Integer::sum);
-            scan(gate -> table(block, rowGroup, stripes, gate));
-        } else if (!visitor.isDone()) {
-            plan(block, rowGroup, index).ifPresent(this::scan);
+        if (!visitor.isDone()) {
+            plan(block, rowGroup, stripes, index).ifPresent(this::scan);
         }
     }
 
     /** Asks the planner, and reads the flat table if it says so. Returns what is left to scan. */
-    private Optional<Opener> plan(BlockReader block, int rowGroup, BlockIndexReader index) {
+    private Optional<Opener> plan(BlockReader block, int rowGroup, Stripes stripes, BlockIndexReader index) {
         TraceTable table = block.table(rowGroup, job);
         try {
             job.begin(MemoryCategory.FETCH, 0);
-            ScanPlanner.Plan plan = planner.plan(index, rowGroup, table, visitor);
+            ScanPlanner.Plan plan = planner.plan(index, rowGroup, stripes, table, visitor);
             steps.merge(plan.step(), 1, Integer::sum);
             switch (plan) {
+                case ScanPlanner.Striped(Stripes few, _) -> {
+                    return Optional.of(gate -> table(block, rowGroup, few, gate));
+                }
                 case ScanPlanner.Flat(FlatScan scan, _) -> {
                     scan.readAhead(task.startNanos(), task.endNanos());
                     job.begin(MemoryCategory.SCAN, scan.memoryBytes());

@@ -128,6 +128,10 @@ public final class CountTable {
 
     /** Adds the scaled counts of a sample, which must have the same time range and steps. */
     public void add(CountTable sample, Expansion expansion) {
+        if (expansion.isNone()) {
+            add(sample);
+            return;
+        }
         sample.tallies.forEach((stratum, tally) -> tally(stratum).add(tally, plan, expansion));
     }
 

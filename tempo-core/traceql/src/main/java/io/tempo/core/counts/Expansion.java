@@ -21,6 +21,11 @@ public record Expansion(double weight, Map<Integer, Double> weightsByStep, IntUn
         this(weight, weightsByStep, IntUnaryOperator.identity());
     }
 
+    /** Returns whether the counts stay as they are. */
+    public boolean isNone() {
+        return equals(NONE);
+    }
+
     /** Receives a step, and the factor with which a count is added to it. */
     @FunctionalInterface
     public interface Visitor {

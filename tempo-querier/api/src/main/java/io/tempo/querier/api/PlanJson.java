@@ -39,6 +39,7 @@ final class PlanJson {
                     case Coverage.FirstRows _ -> "share of each block";
                     case Coverage.Newest _ -> "newest blocks";
                     case Coverage.Subset _ -> "subset";
+                    case Coverage.SampledSpans _ -> "sample of spans";
                     case BlockSample _, ScanSample _ -> "weighted sample";
                 });
         switch (plan.join()) {

@@ -7,11 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.requests.RequestReport;
 import io.tempo.querier.diagnosis.requests.Requests;
+import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.plan.TestBudgets;
 
 import org.junit.jupiter.api.BeforeAll;
@@ -63,6 +65,37 @@ class LargeRangeTest {
         assertThat(errors.groups())
                 .extracting(ErrorReport.Group::message, ErrorReport.Group::failed)
                 .containsExactly(tuple("sold out", 2000L), tuple("books differ", 1L));
+    }
+
+    @Test
+    void errorCountsDoNotDependOnWhetherTheSampleIsCountedFirst() throws Exception {
+        SpanSource source = new SpanSource().withRandomIds(new Random(1));
+        for (int i = 0; i < 6_000; i++) {
+            String name =
+                    ""
+                            + (char) ('g' + i % 20)
+                            + (char) ('g' + i / 20 % 20)
+                            + (char) ('g' + i / 400);
+            source.add(NOW, 1, server("web", 1).named(name).failing("no " + name));
+        }
+        source.within(TestBudgets.of(5_900, 10_000, 2_000)).withAnswerBytes(6 << 20);
+
+        assertThat(errorBytes(source, true)).isEqualTo(errorBytes(source, false));
+    }
+
+    /** Returns the size of error counts that did not fit, which shows how many were kept apart. */
+    private static long errorBytes(SpanSource source, boolean countsSampleFirst) throws Exception {
+        return source.ask(
+                session -> {
+                    FilteredTraces traces =
+                            FilteredTraces.of(session, ALL, 10, Kind.TRACE, Kind.ERROR);
+                    if (countsSampleFirst) {
+                        assertThat(traces.countTable().tallies()).isNotEmpty();
+                    }
+                    assertThat(traces.isExact()).isFalse();
+                    assertThat(traces.errors().isCut()).isTrue();
+                    return traces.errors().memoryBytes();
+                });
     }
 
     @Test

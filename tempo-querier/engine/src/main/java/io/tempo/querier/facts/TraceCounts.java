@@ -93,8 +93,12 @@ public final class TraceCounts implements JoinResult {
         strata.add(ofWholeTraces.strata());
     }
 
-    /** Adds the scaled result of a {@link CountTraces} job on a sampled block. */
+    /** Adds the result of a {@link CountTraces} job, scaled if its block represents others. */
     public void add(FactResult ofWholeTraces, Expansion expansion) {
+        if (expansion.isNone()) {
+            add(ofWholeTraces);
+            return;
+        }
         countTable.add(ofWholeTraces.countTable(), expansion);
         errors.add(ofWholeTraces.errors(), expansion);
         strata.add(ofWholeTraces.strata());

@@ -40,7 +40,6 @@ public final class DiagnosisQueries {
     private final TraceLookup lookup;
     private final SharedJoins joins;
     private final FactJobs facts;
-    private final Planning planning;
 
     /** Makes an answer. It is called again if a block is deleted meanwhile. */
     @FunctionalInterface
@@ -55,8 +54,7 @@ public final class DiagnosisQueries {
         this.session = session;
         this.lookup = lookup;
         this.joins = joins;
-        this.facts = new FactJobs(session);
-        this.planning = new Planning(session, facts);
+        this.facts = session.facts();
     }
 
     /** Runs queries on facts. */
@@ -66,7 +64,7 @@ public final class DiagnosisQueries {
 
     /** Decides what is read. */
     public Planning planning() {
-        return planning;
+        return session.planning();
     }
 
     /**
@@ -74,14 +72,7 @@ public final class DiagnosisQueries {
      * range, in unix nanoseconds, twice.
      */
     public Optional<String> duplicatesWarning(Bounds times) {
-        if (session.sources().stream()
-                .allMatch(
-                        all -> all.onlyDuplicates(times.min(), times.max()).blocks().size() < 2)) {
-            return Optional.empty();
-        }
-        return Optional.of(
-                "Tempo 2 may have stored spans of this time in several blocks. They may count"
-                        + " twice or more until compaction has removed the duplicates.");
+        return session.duplicatesWarning(times);
     }
 
     /** The joins that the requests of a UI page share. */
@@ -128,7 +119,7 @@ public final class DiagnosisQueries {
     /** The series of some traces, each joined from its fragments. */
     public MetricsAnswer metrics(SeriesTask task, Collection<Located> traces)
             throws InterruptedException {
-        return new SeriesMerger(session, this, task, 0).answer(jobsOn(task, traces));
+        return new SeriesMerger(session, task, 0).answer(jobsOn(task, traces));
     }
 
     /**
@@ -164,7 +155,7 @@ public final class DiagnosisQueries {
 
     /** The series of a metrics query. */
     public MetricsAnswer metrics(SeriesTask task) throws InterruptedException {
-        return new SeriesMerger(session, this, task, 0).answer(PartialAnswers.unwanted());
+        return new SeriesMerger(session, task, 0).answer(PartialAnswers.unwanted());
     }
 
     /** The traces that match, in the order of the search. */

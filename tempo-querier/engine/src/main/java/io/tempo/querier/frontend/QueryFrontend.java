@@ -108,7 +108,7 @@ public final class QueryFrontend {
             int maxSeries,
             PartialAnswers<MetricsAnswer> partial)
             throws InterruptedException {
-        return answer(query, session -> new SeriesMerger(session, new DiagnosisQueries(session, traces, joins), task, maxSeries).answer(partial));
+        return answer(query, session -> new SeriesMerger(session, task, maxSeries).answer(partial));
     }
 
     /**

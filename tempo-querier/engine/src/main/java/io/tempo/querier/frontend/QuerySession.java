@@ -2,6 +2,7 @@ package io.tempo.querier.frontend;
 
 
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.columns.Bounds;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.memory.MemoryCategory;
@@ -74,6 +75,8 @@ final class QuerySession implements AutoCloseable {
     private long held;
     private long maxBytes;
     private Throwable failure;
+    private FactJobs facts;
+    private Planning planning;
 
     /** What all queries of a frontend share. */
     record Services(
@@ -102,6 +105,9 @@ final class QuerySession implements AutoCloseable {
             sources.add(opener.open(tenant));
         }
         query.explanation().opened(sources);
+        // Both remember what they have read of the sources, so they begin anew with them.
+        facts = new FactJobs(this);
+        planning = new Planning(this, facts);
     }
 
     /** Finds an answer in the data as it was at one moment. */
@@ -173,6 +179,28 @@ final class QuerySession implements AutoCloseable {
 
     QueryContext query() {
         return query;
+    }
+
+    /** Runs queries on the facts of the sources. */
+    FactJobs facts() {
+        return facts;
+    }
+
+    /** Decides what is read of the sources. */
+    Planning planning() {
+        return planning;
+    }
+
+    /** See {@link DiagnosisQueries#duplicatesWarning}. */
+    Optional<String> duplicatesWarning(Bounds times) {
+        if (sources.stream()
+                .allMatch(
+                        all -> all.onlyDuplicates(times.min(), times.max()).blocks().size() < 2)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "Tempo 2 may have stored spans of this time in several blocks. They may count"
+                        + " twice or more until compaction has removed the duplicates.");
     }
 
     /** Whether jobs that require a feature may be planned: a connected querier has it. */

@@ -37,7 +37,6 @@ final class SeriesMerger implements Merger {
     private static final int FIRST_JOBS = 32;
 
     private final QuerySession session;
-    private final DiagnosisQueries diagnosis;
     private final int maxSeries;
     private SeriesTask task;
     private PartialSeries all;
@@ -45,9 +44,8 @@ final class SeriesMerger implements Merger {
     private final List<String> warningsOfSample = new ArrayList<>();
 
     /** The answer has at most {@code maxSeries} series; 0 for no limit. */
-    SeriesMerger(QuerySession session, DiagnosisQueries diagnosis, SeriesTask task, int maxSeries) {
+    SeriesMerger(QuerySession session, SeriesTask task, int maxSeries) {
         this.session = session;
-        this.diagnosis = diagnosis;
         this.task = task;
         this.maxSeries = maxSeries;
         this.all = task.plan().empty(session::hold);
@@ -72,17 +70,15 @@ final class SeriesMerger implements Merger {
                 run -> firstIntervalAfter(mayRepeat ? Long.MAX_VALUE : run.completeFromNanos());
         List<Sources> duplicates = task.needsWholeTraces() ? List.of() : withDuplicates();
         TraceQlPlan plan =
-                diagnosis
-                        .planning()
-                        .plan(
+                session.planning()
+                        .decide(
                                 ReadBudget.DEFAULT,
                                 planner -> planner.metrics(task, scans, !duplicates.isEmpty()));
         List<PlannedJob> jobs = plan.scans();
         if (plan.coverage() instanceof ScanSample drawn) {
             sample = Optional.of(drawn);
             drawn.warning().ifPresent(warningsOfSample::add);
-            diagnosis
-                    .duplicatesWarning(new Bounds(task.startNanos(), task.endNanos()))
+            session.duplicatesWarning(new Bounds(task.startNanos(), task.endNanos()))
                     .ifPresent(warningsOfSample::add);
         }
         if (plan.join() != JoinStrategy.Simple.NONE) {
@@ -98,6 +94,8 @@ final class SeriesMerger implements Merger {
             all = task.plan().empty(session::hold);
             return answer(partial);
         }
+        // Only the results tell whether compare() has sampled.
+        session.planning().report(all.hasSampledSides() ? plan.withSampledSpans() : plan);
         return finish(0);
     }
 

@@ -16,6 +16,7 @@ public sealed interface Coverage
                 Coverage.FirstRows,
                 Coverage.Newest,
                 Coverage.Subset,
+                Coverage.SampledSpans,
                 BlockSample,
                 ScanSample {
 
@@ -59,4 +60,10 @@ public sealed interface Coverage
 
     /** Some sources are read, and their results are not scaled. */
     record Subset(Optional<String> warning) implements Coverage {}
+
+    /**
+     * Every source is read, but its job may count only some of the spans or traces. A hint asks for
+     * that, or {@code compare()} has drawn a sample.
+     */
+    record SampledSpans() implements Coverage {}
 }

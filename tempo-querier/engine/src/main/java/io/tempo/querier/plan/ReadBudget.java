@@ -5,9 +5,10 @@ import io.tempo.core.split.FragmentSource;
 import java.util.List;
 
 /**
- * All thresholds beyond which a query reads only a part of its data. The components are those that
- * tests lower. Only the sample of TraceQL's {@code compare()} is sized elsewhere, by each job
- * ({@code SeriesTask}). Immutable.
+ * The thresholds beyond which the planner lets a query read only a part of its data. The components
+ * are those that tests lower. Samples that a job draws within a table are sized elsewhere: that of
+ * {@code compare()} in {@code SeriesTask}, and that of the hint {@code sample} in {@code Sampling}.
+ * Immutable.
  *
  * @param maxTraces the diagnosis samples a range with more traces, or with half as many if it has a
  *     filter, which costs about as much again. The default is two hours at 30,000 spans a second

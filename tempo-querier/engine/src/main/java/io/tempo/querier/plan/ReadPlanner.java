@@ -102,7 +102,10 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
         }
         JoinStrategy join =
                 task.needsWholeTraces() ? BEFORE_SCAN : hasDuplicates ? DUPLICATES : NONE;
-        return new TraceQlPlan(scans, scans.size(), Coverage.Complete.ALL, join);
+        TraceQlPlan plan = new TraceQlPlan(scans, scans.size(), Coverage.Complete.ALL, join);
+        // Rollups never sample, so the hints have no effect if no scan is left.
+        boolean samples = task.isOfSubset() || task.plan().hasSamplingHint();
+        return samples && !scans.isEmpty() ? plan.withSampledSpans() : plan;
     }
 
     /** Plans the scans for the tag names or values that indexes do not list. */

@@ -12,4 +12,12 @@ import java.util.List;
  */
 public record TraceQlPlan(
         List<PlannedJob> scans, int candidates, Coverage coverage, JoinStrategy join)
-        implements ReadPlan {}
+        implements ReadPlan {
+
+    /** Returns this plan for jobs that sample spans. A sample of blocks keeps its coverage. */
+    public TraceQlPlan withSampledSpans() {
+        return coverage instanceof Coverage.Complete
+                ? new TraceQlPlan(scans, candidates, new Coverage.SampledSpans(), join)
+                : this;
+    }
+}

@@ -36,6 +36,8 @@ import io.tempo.querier.job.SeriesTask;
 import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
+import io.tempo.querier.plan.Coverage;
+import io.tempo.querier.plan.ReadPlan;
 import io.tempo.querier.sources.Sources;
 
 import org.junit.jupiter.api.BeforeAll;
@@ -46,6 +48,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.LinkedHashSet;
@@ -426,6 +429,49 @@ final class IndexedQueriesTest {
                     .map(trace -> trace.traceId().low())
                     .containsExactly(12_000L, 7L);
         }
+    }
+
+    @Test
+    void thePlanOfAComparisonSaysWhetherItSampled() throws Exception {
+        IndexKit kit = new IndexKit();
+        TestSpans out = new TestSpans();
+        for (int span = 0; span < 100_000; span++) {
+            out.begin(1 + span / 4, span % 4 + 1, span % 4)
+                    .name("work" + span % 2)
+                    .time(START + SECOND + span, 1_000)
+                    .end();
+        }
+        kit.write(out.columns());
+        kit.indexAll();
+        String query = "{ } | compare({ name = \"work1\" })";
+
+        assertThat(coverages(kit, query)).containsExactly(new Coverage.SampledSpans());
+        assertThat(coverages(kit, query + " with (sample=false)"))
+                .containsExactly(Coverage.Complete.ALL);
+    }
+
+    private static List<Coverage> coverages(IndexKit kit, String query)
+            throws InterruptedException {
+        List<Coverage> coverages = new ArrayList<>();
+        Explanation explanation =
+                new Explanation() {
+                    @Override
+                    public void planned(ReadPlan plan) {
+                        coverages.add(plan.coverage());
+                    }
+                };
+        MetricsRequest request = new MetricsRequest(TimeAxis.instant(START, END), true, 0, 1 << 30);
+        QueryContext context =
+                new QueryContext(
+                        FrontendKit.caller("single-tenant", new AtomicBoolean()),
+                        QueryContext.Operation.METRICS,
+                        query,
+                        Duration.ZERO,
+                        explanation);
+        try (IndexKit.Server server = kit.server()) {
+            server.frontend.metrics(context, new SeriesTask(query, request), 0, unwanted());
+        }
+        return coverages;
     }
 
     @Test

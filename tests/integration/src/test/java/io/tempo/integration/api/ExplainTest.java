@@ -76,6 +76,22 @@ class ExplainTest {
     }
 
     @Test
+    void aSampledMetricsQueryIsNotComplete() throws Exception {
+        for (String hint : List.of("sample=true", "sample=0.1", "span_sample=0.1", "trace_sample=0.1", "subset=0.1")) {
+            assertThat(reads(explain("{ } | rate() with (index=false, " + hint + ")", window)))
+                    .as(hint)
+                    .containsExactly("spans, sample of spans, none");
+        }
+        for (String query :
+                List.of(
+                        "{ } | rate() with (sample=false)",
+                        "{ } | max_over_time(duration) with (sample=true)",
+                        "{ } | compare({ status = error })")) {
+            assertThat(reads(explain(query, window))).as(query).containsExactly("spans, complete, none");
+        }
+    }
+
+    @Test
     void showsThePlanOfTheDiagnosisBesideItsResponse() throws Exception {
         for (String route : List.of("requests", "errors", "changes", "map")) {
             JsonNode explained = client.json("/api/" + route + "?explain=1" + window);

@@ -115,7 +115,12 @@ public final class MetricsPlan {
 
     /** Whether it samples the spans of each table, or keeps only the frequent values of each. */
     public boolean isApproximate() {
-        return comparesAttributes() || units.stream().anyMatch(unit -> !unit.sampling().equals(Sampling.NONE));
+        return comparesAttributes() || hasSamplingHint();
+    }
+
+    /** Whether a hint requires or permits that only a sample of the spans or traces is counted. */
+    public boolean hasSamplingHint() {
+        return units.stream().anyMatch(unit -> !unit.sampling().equals(Sampling.NONE));
     }
 
     /**

@@ -26,6 +26,7 @@ import io.tempo.querier.facts.StratumSizes;
 import io.tempo.querier.facts.SumStoredCounts;
 import io.tempo.querier.facts.TraceCounts;
 import io.tempo.querier.facts.join.FragmentJoin;
+import io.tempo.querier.facts.join.JoinedTrace;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
@@ -48,13 +49,16 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * The traces that a time range and a filter select, with their counts. They are counted from the
- * facts of traces, errors and spans in the blocks' indexes, without reading the spans themselves.
- * Jobs count the traces that lie wholly in one block. Those that are stored in several are joined
- * and counted here, or {@linkplain JoinGroups in queriers}. {@link #marked} says which counts are
- * estimates. They are the <em>population</em> from which samples are drawn. A method that throws
- * {@link InterruptedException} runs its jobs at the first call, and the order of such calls does
- * not matter. Not thread-safe.
+ * The traces that a time range and a filter select, and their counts. The diagnosis also draws its
+ * samples from them. They are counted from the facts in the blocks' indexes, without reading spans.
+ * Jobs count the traces that lie wholly in one block. Split traces are joined and counted here, or
+ * {@linkplain JoinGroups in queriers}. The {@link FactPlan} gives the weight of each block, and
+ * {@link #marked} says which counts are estimates.
+ *
+ * <p>A method that throws {@link InterruptedException} runs its jobs at the first call. The counts
+ * of traces, requests and errors may be asked for in any order. Call {@link #warnings} last, since
+ * it describes what has been counted. If a request runs short of memory, later counts combine more
+ * of their rare entries, and mark them. Not thread-safe.
  */
 public final class FilteredTraces {
     /** The warning to show when traces were sampled before they were stored. */
@@ -77,6 +81,7 @@ public final class FilteredTraces {
     private FilteredTraces errorsOfAll;
     private Set<CountKey> missingErrors = Set.of();
     private CountTable operations;
+    private long errorBytes;
 
     private FilteredTraces(
             DiagnosisSession session,
@@ -208,10 +213,6 @@ public final class FilteredTraces {
                 : readPlan().withShare(choice().window().share()).coverage();
     }
 
-    private FactReader readErrors() throws InterruptedException {
-        return session.read((planner, _) -> planner.errors(readPlan()));
-    }
-
     /** Returns the session that runs this population's queries. */
     public DiagnosisSession session() {
         return session;
@@ -250,12 +251,32 @@ public final class FilteredTraces {
                 1);
     }
 
+    /**
+     * Returns the memory for error counts. It is fixed at the first call, so that it does not
+     * matter whether a sample or all its errors are counted first.
+     */
+    private long errorBytes() {
+        if (errorBytes == 0) {
+            errorBytes = session.countBudget();
+        }
+        return errorBytes;
+    }
+
+    /** Returns whether there is no filter, and only a share of each block's traces is read. */
+    private boolean readsShareOfAllTraces() throws InterruptedException {
+        return selection.isEverything()
+                && !readPlan().samplesBlocks()
+                && !readPlan().window().onlyErrors()
+                && !isExact();
+    }
+
     private TraceCounts counts() throws InterruptedException {
         if (counts != null) {
             return counts;
         }
         JoinedSplitTraces joined = reader.joined();
-        TraceCounts all = new TraceCounts(spec, session.countBudget());
+        // All errors of such a sample are counted separately, so it needs only the frequent ones.
+        TraceCounts all = new TraceCounts(spec, errorBytes() / (readsShareOfAllTraces() ? 2 : 1));
         SelectedTraces whole = undecided();
         SplitTraceFilter filter =
                 choice == null && !selection.isEverything()
@@ -283,9 +304,7 @@ public final class FilteredTraces {
                 query,
                 filter != null,
                 (source, answer) -> {
-                    if (!readPlan().samplesBlocks()) {
-                        all.add(answer);
-                    } else if (readPlan().weightOf(source.id()) > 0) {
+                    if (readPlan().weightOf(source.id()) > 0) {
                         all.add(answer, readPlan().expansionOf(source.id(), spec));
                     }
                     if (filter != null) {
@@ -305,26 +324,27 @@ public final class FilteredTraces {
                                         joined.hasErrors(trace)
                                                 || (countsAll && joined.overlaps(trace, selection)))
                         .filter(trace -> choice.selects(joined.key(trace)));
-        if (!readPlan().samplesBlocks()) {
-            selected.mapToObj(joined::get).forEach(all.counter(choice, withErrorDetails)::add);
-            return;
-        }
-        // Each block is scaled differently. Counting one at a time keeps the memory bounded.
-        Map<SourceId, IntStream.Builder> bySource = new LinkedHashMap<>();
+        TraceCounts.JoinedCounter unscaled = all.counter(choice, withErrorDetails);
+        Map<SourceId, IntStream.Builder> scaled = new LinkedHashMap<>();
         selected.forEach(
-                trace ->
-                        bySource.computeIfAbsent(
-                                        joined.get(trace).countedSource(), _ -> IntStream.builder())
-                                .add(trace));
-        bySource.forEach(
-                (source, traces) -> {
-                    if (readPlan().weightOf(source) > 0) {
-                        TraceCounts own = new TraceCounts(spec, session.countBudget());
-                        traces.build()
-                                .mapToObj(joined::get)
-                                .forEach(own.counter(choice, withErrorDetails)::add);
-                        all.add(own, readPlan().expansionOf(source, spec));
+                number -> {
+                    JoinedTrace trace = joined.get(number);
+                    double weight = readPlan().weightOf(trace);
+                    if (weight == 1) {
+                        unscaled.add(trace);
+                    } else if (weight > 0) {
+                        scaled.computeIfAbsent(trace.countedSource(), _ -> IntStream.builder())
+                                .add(number);
                     }
+                });
+        // Each block is scaled differently. Counting one at a time keeps the memory bounded.
+        scaled.forEach(
+                (source, traces) -> {
+                    TraceCounts own = new TraceCounts(spec, session.countBudget());
+                    traces.build()
+                            .mapToObj(joined::get)
+                            .forEach(own.counter(choice, withErrorDetails)::add);
+                    all.add(own, readPlan().expansionOf(source, spec));
                 });
     }
 
@@ -372,35 +392,35 @@ public final class FilteredTraces {
         return ofErrors().counts().errors();
     }
 
+    /**
+     * Returns the traces whose counts have the errors. If there is no filter and these traces are a
+     * sample, errors get a plan of their own, which covers more.
+     */
     FilteredTraces ofErrors() throws InterruptedException {
-        if (readPlan().samplesBlocks() && selection.isEverything()) {
-            if (errorsOfAll == null) {
-                // Without details, errors are only compared with the sampled traces.
-                errorsOfAll =
-                        withErrorDetails
-                                ? new FilteredTraces(
-                                        session, selection, readErrors(), spec.of(Kind.ERROR), null)
-                                : this;
-                missingErrors =
-                        errorsOfAll.readPlan().samplesBlocks()
-                                ? errorsOfAll.calibrateErrors()
-                                : Set.of();
-            }
+        if (errorsOfAll != null) {
             return errorsOfAll;
         }
-
-        if (isExact() || !selection.isEverything() || readPlan().window().onlyErrors()) {
+        if (readsShareOfAllTraces()) {
+            errorsOfAll = withPlanForErrors();
+            errorsOfAll.errorBytes = errorBytes();
+            errorsOfAll.counts().errors().correctBy(counts().errors());
+        } else if (readPlan().samplesBlocks() && selection.isEverything()) {
+            // Without details, errors are only compared with the sampled traces.
+            errorsOfAll = withErrorDetails ? withPlanForErrors() : this;
+            missingErrors = errorsOfAll.calibrateErrors();
+        } else {
             counts();
             return this;
         }
-        if (errorsOfAll == null) {
-            errorsOfAll =
-                    new FilteredTraces(session, selection, readErrors(), spec.of(Kind.ERROR), null);
-            errorsOfAll.withErrorDetails = withErrorDetails;
-            // The first counts get the larger budget, and the sample needs only frequent errors.
-            errorsOfAll.counts().errors().correctBy(counts().errors());
-        }
         return errorsOfAll;
+    }
+
+    private FilteredTraces withPlanForErrors() throws InterruptedException {
+        FactReader ofErrors = session.read((planner, _) -> planner.errors(readPlan()));
+        FilteredTraces errors =
+                new FilteredTraces(session, selection, ofErrors, spec.of(Kind.ERROR), null);
+        errors.withErrorDetails = withErrorDetails;
+        return errors;
     }
 
     /**
@@ -408,12 +428,16 @@ public final class FilteredTraces {
      * the errors that no sampled block has.
      */
     private Set<CountKey> calibrateErrors() throws InterruptedException {
+        Optional<BlockSample> sample = readPlan().sample();
+        if (sample.isEmpty()) {
+            return Set.of();
+        }
         CountSpec ofErrors = spec.of(Kind.ERROR);
         CountTable inSample = new CountTable(ofErrors);
         session.facts()
                 .ask(
                         new SumStoredCounts(ofErrors),
-                        readPlan().sample().orElseThrow().counted(),
+                        sample.get().counted(),
                         (source, answer) ->
                                 inSample.add(
                                         answer.countTable(),
@@ -541,9 +565,7 @@ public final class FilteredTraces {
                 !query.parents().isEmpty(),
                 (source, answer) -> {
                     double weight = readPlan().weightOf(source.id());
-                    if (!readPlan().samplesBlocks()) {
-                        spans.add(answer.countTable());
-                    } else if (weight > 0) {
+                    if (weight > 0) {
                         spans.add(
                                 answer.countTable(),
                                 readPlan().expansionOf(source.id(), query.spec()));

@@ -16,8 +16,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What scans have found out about fragments of split traces; see {@link
- * io.tempo.querier.job.Answer.Traces#failing}.
+ * Collects the fragments of split traces that have failed a test during the scans of a search, and
+ * removes the traces that cannot match from the jobs that join them. {@code FragmentTests} runs the
+ * tests in the queriers, and describes the gain. For the query's thread.
  */
 public final class FailingFragments {
     private final Map<Key, Failing> known = new HashMap<>();
