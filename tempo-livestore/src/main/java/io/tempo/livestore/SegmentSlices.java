@@ -22,7 +22,11 @@ import java.util.function.Supplier;
  * Divides the spans of a segment into {@link SegmentSlice}s as they arrive, and keeps what queries
  * derive from these. A slice ends with the traces that had begun when the slice before it ended, so
  * most of its traces are whole. At low rates, small slices are provisional: they spare queries from
- * summarizing the same spans again, until one large slice replaces them. Thread-safe.
+ * summarizing the same spans again, until one large slice replaces them.
+ *
+ * <p>A query builds the facts of the open slice itself. Of a slice that is mostly later than its
+ * time range, it takes only the traces that had begun by then. So a later fragment of such a trace,
+ * such as a consumer's span, may be left out until its slice closes. Thread-safe.
  */
 final class SegmentSlices {
     /** The interval at which SDKs export. The open slice has the traces of one or two of these. */

@@ -28,8 +28,9 @@ import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 
 /**
- * The facts of a row group of a block: from its index, or else made from the block. They stay in
- * the cache of the block's columns, as do the traces that filters find.
+ * Gives a job the facts of one row group. It reads them from the block's index, or builds them from
+ * the spans if there is none. The facts, and the rows that each filter matches, are kept in the
+ * block's column cache.
  */
 final class BlockFacts implements FactSource {
     /** A page of facts takes about this many times its stored bytes in memory. */

@@ -25,8 +25,8 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * The index of one block, as a job reads it. An index that cannot be read only means a scan. For
- * one thread.
+ * Reads the index of one block for a job. If the index is missing or cannot be read, its methods
+ * return nothing, and the job scans the block. For one thread.
  */
 final class BlockIndexReader {
 

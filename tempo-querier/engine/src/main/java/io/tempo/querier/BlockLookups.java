@@ -18,8 +18,8 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Finds out which blocks have which traces, with parallel requests: in a bucket, each shard of a
- * bloom filter and each page of ids takes a request's time. Thread-safe.
+ * Finds the blocks that have some trace ids. It reads the Bloom filters and the pages of ids in
+ * parallel, because each takes a request to the bucket. Thread-safe.
  */
 record BlockLookups(BlockStore store) {
 

@@ -21,8 +21,8 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * A block whose traces are read from the copy files in its index, as far as these have them. For
- * one thread at a time.
+ * Reads the fragments of split traces from the trace copies in a block's index, and from the block
+ * itself if a trace has no copy. For one thread at a time.
  */
 final class CopiedFragmentSource implements FragmentReader {
 

@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Limits how many scans compute at a time. A free processor goes to the query with the lowest
- * {@link QueryAccount#rank}, and within it to the first job. Thread-safe.
+ * {@link QueryAccount#rank}, and within that query to its earliest job. Thread-safe.
  */
 final class CpuSlots {
 

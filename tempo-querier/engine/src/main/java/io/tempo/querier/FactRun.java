@@ -25,7 +25,9 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** One job that answers a query on facts. For one thread. */
+/**
+ * Runs one job of the diagnosis, which evaluates a query on the facts of a source. For one thread.
+ */
 final class FactRun {
     /** Facts are not built for spans in memory that start more than this long after the window. */
     private static final long LATER_SECONDS = 3;

@@ -28,7 +28,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 
-/** One job that finds split traces, or gives a live-store's fragments of them. For one thread. */
+/**
+ * Runs one job that finds split traces, or that returns the fragments of split traces that a
+ * live-store has. For one thread.
+ */
 final class FragmentsRun {
     /** The limits of one answer with recent spans; the bytes are encoded ones. */
     private static final int MAX_SPANS = 50_000;

@@ -11,9 +11,9 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The memory and the processor of a job in this process. The job reads one table or source after
- * the other. It reserves what it fetches, decodes and collects before it allocates that, and has a
- * processor only while it computes. For one thread.
+ * Reserves the memory and the processor for one job, which reads its tables one after the other.
+ * The job reserves memory before it fetches, decodes or collects data. It holds a processor only
+ * while it computes, and gives it up while it waits for the bucket. For one thread.
  */
 final class JobResources implements JobControl, ReadThrottle, AutoCloseable {
 

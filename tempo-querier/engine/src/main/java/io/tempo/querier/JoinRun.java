@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
 
-/** One job of a {@link JoinQuery}, which reads its sources one after the other. */
+/** Runs one job of a {@link JoinQuery}, and reads its sources one after the other. */
 final class JoinRun {
 
     private JoinRun() {}

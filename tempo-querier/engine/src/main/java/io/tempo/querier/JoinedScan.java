@@ -22,7 +22,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.IntPredicate;
 
-/** Gives the batches of a job's split traces to its visitor. For one thread. */
+/**
+ * Evaluates a job's query on split traces, one batch of joined traces at a time. For one thread.
+ */
 final class JoinedScan implements TraceBatches.Visitor {
     /**
      * A search begins with its limit of traces if these are at most one in this many of a batch.

@@ -23,8 +23,9 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The series of a live-store's local blocks, so that a repeated metrics query reads only new data.
- * The query-frontend cannot cache these: it asks for all recent data in one job. Thread-safe.
+ * Caches the series of a live-store's local blocks, so that a repeated metrics query reads only new
+ * data. The query-frontend cannot cache these, because it asks for all recent data in one job.
+ * Thread-safe.
  */
 final class LocalSeries {
 

@@ -18,7 +18,10 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** The views of all partitions of a job, read as one. For one thread. */
+/**
+ * Combines the snapshots of the recent data of several partitions, so that one job can read them
+ * together. For one thread.
+ */
 final class PartitionViews implements AutoCloseable {
 
     private final List<RecentView> views = new ArrayList<>();

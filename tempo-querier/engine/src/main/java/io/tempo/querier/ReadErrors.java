@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
-/** The read errors of one job. Any thread may add to them. */
+/** Collects the read errors of one job, which make its result partial. Thread-safe. */
 final class ReadErrors {
 
     private static final Logger log = LoggerFactory.getLogger(ReadErrors.class);

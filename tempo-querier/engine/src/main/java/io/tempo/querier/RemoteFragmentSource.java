@@ -24,11 +24,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The recent data that a live-store or an instance has of some partitions.
+ * Reads trace ids and fragments from the recent data of another process, which is a live-store or a
+ * replica.
  *
- * @param range only the ids in it are listed
+ * @param range only the trace ids in this hash range are listed
  * @param liveStores runs jobs on partitions
- * @param unreadable takes what they could not read
+ * @param unreadable receives the descriptions of data that the other process could not read
  */
 record RemoteFragmentSource(
         TenantId tenant,

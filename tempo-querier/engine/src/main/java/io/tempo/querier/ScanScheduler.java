@@ -18,8 +18,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * Gives all jobs of a process their memory and processors, so that many can wait for object storage
- * while a few decode. Thread-safe.
+ * Hands out memory and processors to the jobs of a process, so that many jobs can wait for object
+ * storage while a few decode. Thread-safe.
  */
 public final class ScanScheduler {
 

@@ -1,8 +1,9 @@
 package io.tempo.querier;
 
 /**
- * How many partitions may share a job that scans them. Every job costs messages and a merge of its
- * answer in three processes, so there should be no more than keep a live-store's processors busy.
+ * Decides how many partitions one scan job of a live-store may cover. Each job costs messages and a
+ * merge in three processes, so there should be just enough jobs to keep the live-store's processors
+ * busy.
  */
 final class ScanShare {
 

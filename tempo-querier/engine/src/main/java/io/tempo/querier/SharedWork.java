@@ -10,8 +10,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * Lets the jobs that need the same result compute it one after the other, so that all but the first
- * find it in a cache. The requests of a UI page come at the same time. Thread-safe.
+ * Makes jobs that need the same result run one after the other, so that only the first computes it
+ * and the others find it in a cache. This matters because the requests of a UI page arrive at the
+ * same time. Thread-safe.
  */
 final class SharedWork {
     private static final long CHECK_MILLIS = 50;

@@ -15,8 +15,9 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * The spans of a trace that one answer may need, chosen on the columns, so that the rest of a large
- * trace is never turned into objects. {@link io.tempo.core.otlp.TraceCombiner} makes the exact cut.
+ * Selects the spans of a trace that may fit in one page of the response. It works on the columns,
+ * so that the rest of a large trace is never turned into objects. {@link
+ * io.tempo.core.otlp.TraceCombiner} later cuts the page to its exact size.
  *
  * @param spans in the order in which they were given
  * @param next the position of the first span that was left out for lack of room

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletionException;
 /**
  * A request to the query API over HTTP.
  *
- * @param tenants whose data is asked for, sorted, each once
+ * @param tenants the tenants whose data is requested, sorted and without duplicates
  */
 record ApiCall(ServiceRequestContext ctx, HttpRequest request, List<TenantId> tenants) {
 

@@ -24,7 +24,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 
-/** What the parts of the query API share. Thread-safe. */
+/**
+ * The query-frontend, limits and other services that all routes of the query API use. Thread-safe.
+ */
 record ApiContext(
         QueryFrontend frontend,
         QueryFrontendConfig config,

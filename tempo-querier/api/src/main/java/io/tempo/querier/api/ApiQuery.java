@@ -7,9 +7,9 @@ import io.tempo.querier.frontend.PartialAnswers;
 import io.tempo.querier.frontend.context.Caller;
 
 /**
- * A query that is asked alike over HTTP and as a gRPC stream.
+ * Answers one kind of query, in the same way for an HTTP request and for a gRPC stream.
  *
- * @param <M> the message that answers it
+ * @param <M> the type of the response message
  */
 @FunctionalInterface
 interface ApiQuery<M> {

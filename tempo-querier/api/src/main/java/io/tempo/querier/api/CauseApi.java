@@ -23,7 +23,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 
-/** The cause and the other errors of a stored trace, or of one that the client sends. */
+/**
+ * Reports the root cause and the other errors of one trace. The trace is either stored, or sent in
+ * the request.
+ */
 final class CauseApi {
 
     private static final int MAX_BODY_BYTES = 256 << 20;

@@ -40,8 +40,9 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * {@code /api/requests}, {@code /api/incidents}, {@code /api/errors}, {@code /api/changes}, {@code
- * /api/sampling}, {@code /api/settled} and {@code /api/map}.
+ * Serves the routes of the diagnosis: {@code /api/requests}, {@code /api/incidents}, {@code
+ * /api/errors}, {@code /api/changes}, {@code /api/sampling}, {@code /api/settled} and {@code
+ * /api/map}.
  */
 final class DiagnosisApi {
 

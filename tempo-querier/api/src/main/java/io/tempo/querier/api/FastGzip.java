@@ -11,8 +11,8 @@ import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * Compresses large numeric responses three times as fast as the default, and 10% larger.
- * Thread-safe.
+ * Compresses large numeric responses with a fast level of gzip. That is three times as fast as the
+ * default level, and its output is 10% larger. Thread-safe.
  */
 final class FastGzip implements StreamEncoderFactory {
 

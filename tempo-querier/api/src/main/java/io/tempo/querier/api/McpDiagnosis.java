@@ -17,7 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 
-/** The {@link DiagnosisApi} as tools of a language model. */
+/** Offers the routes of the {@link DiagnosisApi} as MCP tools for language models. */
 final class McpDiagnosis {
 
     private static final Tool.Argument QUERY =

@@ -9,7 +9,10 @@ import io.tempo.querier.api.mcp.Tool;
 import java.util.List;
 import java.util.Map;
 
-/** The form of a tool's answer, as its argument {@code short} chooses it. */
+/**
+ * Whether an MCP tool returns its full or its short response. The tool's argument {@code short}
+ * chooses it.
+ */
 enum McpForm {
     /** With all fields of the HTTP API; the default of the tools that Tempo has too. */
     FULL(AnswerLimit.MAX_BYTES, "true is recommended: a few kB, without the fields for pages"),

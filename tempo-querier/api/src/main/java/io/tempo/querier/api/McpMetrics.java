@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** The tools for TraceQL metrics. */
+/** The MCP tools that run TraceQL metrics queries. */
 final class McpMetrics {
 
     private final MetricsApi api;

@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The time range in the arguments of a tool. Times may be relative, because a model seldom knows
- * the time.
+ * Parses the time range in the arguments of an MCP tool. Times may be relative, because a language
+ * model seldom knows the current time.
  */
 record McpRange(Instant start, Instant end) {
 

@@ -21,7 +21,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** The tool {@code traceql-search}. It takes what the web UI's search field takes. */
+/**
+ * The MCP tool {@code traceql-search}. It accepts TraceQL, and also the free text that the web UI's
+ * search field accepts.
+ */
 final class McpSearch {
 
     private final SearchApi search;

@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Shortens a trace in {@link LlmFormat} to the spans that say most: first some that are named, then
- * failed ones, then the longest, each with its ancestors.
+ * Shortens a trace in {@link LlmFormat} to its most informative spans. It keeps the spans that the
+ * caller names, then the failed ones, then the longest, each with its ancestors.
  */
 final class ShortTrace {
 

@@ -11,8 +11,8 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * gRPC messages in JSON. A request with a field that its message does not have is refused: ignored,
- * a misspelled {@code query} would match all traces.
+ * Converts gRPC messages to and from JSON, and refuses a request with an unknown field. If such
+ * fields were ignored, a request with a misspelled {@code query} would match all traces.
  */
 record StrictJson(GrpcJsonMarshaller json) implements GrpcJsonMarshaller {
 

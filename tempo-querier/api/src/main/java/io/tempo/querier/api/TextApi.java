@@ -36,8 +36,9 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
- * {@code /api/query/interpret} and {@code /api/query/suggest}: the query that a typed text stands
- * for, and what to try when a query finds nothing. The web UI, the command line and MCP share them.
+ * Serves {@code /api/query/interpret}, which turns free text into TraceQL, and {@code
+ * /api/query/suggest}, which proposes other queries for one that finds nothing. The web UI, the
+ * command line and MCP all use them.
  */
 final class TextApi {
 

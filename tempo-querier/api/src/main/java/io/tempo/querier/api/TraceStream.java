@@ -13,11 +13,12 @@ import java.util.Set;
 import java.util.concurrent.CompletionException;
 
 /**
- * Sends a large trace while it is read. The next page is a query of its own, made when the client
- * has taken the one before, so a slow client holds one page and no recent data.
+ * Sends a large trace page by page. Each page is read by a query of its own, after the client has
+ * received the page before. So a slow client holds only one page in memory, and does not keep
+ * recent data from being released.
  *
- * <p>Version 2 reports missing data at its end. Version 1 can report it only in a header, so its
- * response is aborted if a later page is incomplete.
+ * <p>Version 2 of the trace API reports missing data at the end of its response. Version 1 can
+ * report it only in a header, so its response is aborted if a later page is incomplete.
  */
 final class TraceStream {
 

@@ -3,7 +3,10 @@ package io.tempo.querier.facts;
 import io.tempo.core.counts.CountTable;
 import io.tempo.querier.facts.join.FragmentJoin;
 
-/** Counts spans and calls, including the calls whose two spans are in different sources. */
+/**
+ * A step of a join in a querier. It counts spans and calls, including the calls whose two spans are
+ * in different sources.
+ */
 public record CountCalls(CountSpans ofSources) implements JoinQuery<CountCalls.Result> {
 
     /** The counts of spans by operation, and of calls. */

@@ -7,8 +7,8 @@ import java.io.IOException;
 
 /**
  * One step of a diagnosis, such as counting errors or drawing a sample, which jobs run on each row
- * group. It reads rows, not full spans: a block's index has a row of a few numbers for each trace,
- * error and span. Immutable, and shared by all jobs that run it.
+ * group. It reads facts instead of spans. These are a few numbers for each trace, error and span,
+ * which a block's index stores. Immutable, and shared by all jobs that run it.
  */
 public sealed interface FactQuery
         permits FindSpansWithoutFacts,

@@ -16,7 +16,7 @@ import java.io.IOException;
 import java.util.function.Consumer;
 
 /**
- * Converts a {@link FactResult} to and from the messages of {@code facts.proto}. Each query has a
+ * Converts a {@link FactResult} to and from the messages of {@code rows.proto}. Each query has a
  * result message of its own, so a change to one leaves the others compatible.
  */
 public final class FactResultCodec {

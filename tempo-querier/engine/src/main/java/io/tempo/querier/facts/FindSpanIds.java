@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A query that reads the full ids of a few spans from their blocks, because the span summaries in a
- * block's index hold only shortened span ids.
+ * A query that reads the full ids of a few spans from their blocks, because facts hold only
+ * shortened span ids.
  *
  * @param traces the keys of the traces that contain the spans
  * @param spans the {@linkplain OrphanSpans#keyOf keys} of the spans

@@ -5,9 +5,8 @@ import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.ReadWindow;
 
 /**
- * A query that finds out how much recent data is still slow to diagnose. A diagnosis counts
- * per-trace and per-span summaries, called rows, which must first be built for spans in memory.
- * This query lists the batches of spans that have no facts yet, without building them.
+ * A query that finds out how much recent data is still slow to diagnose, because its facts have not
+ * been built yet. It lists these slices of spans, without building their facts.
  */
 public record FindSpansWithoutFacts() implements FactQuery {
     /**

@@ -7,9 +7,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Finds the traces that may be split, and returns them as Bloom filters.
+ * A step of a join in a querier. It finds the traces that may be split, and returns them as Bloom
+ * filters.
  *
- * @param maxRows if the sources list more rows, only their number is returned
+ * @param maxRows if the sources have more orphans, only their number is returned
  */
 public record FindSplitTraces(ListOrphans ofSources, long maxRows)
         implements JoinQuery<FindSplitTraces.Result> {

@@ -8,9 +8,11 @@ import io.tempo.core.search.TraceOrder;
 import java.util.BitSet;
 
 /**
- * A Bloom filter of the errors of which some occurrences were not counted under their own key. Any
- * other error has its full count, however many were folded. The size is fixed, so that the filters
- * of jobs can be merged; with 150,000 keys it is wrong for 1% of the others. Not thread-safe.
+ * Remembers the errors that {@link ErrorCounts} has counted together with others to save memory, so
+ * that their own counts may be too low. All other errors have exact counts.
+ *
+ * <p>This is a Bloom filter of a fixed size, so that the filters of several jobs can be merged.
+ * With 150,000 keys, it has 1% false positives. Not thread-safe.
  */
 final class FoldedErrors {
     private static final int HASH_BITS = 21;

@@ -6,7 +6,7 @@ import io.tempo.querier.facts.join.FragmentJoin;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Collects the fragments that the sources of a job return, and joins them at the end. */
+/** Collects the fragments of split traces from all sources of a job, and then joins them. */
 abstract class FragmentReducer<R> implements JoinQuery.Reducer<R> {
 
     private final List<FragmentJoin.SourceRows> sources = new ArrayList<>();

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Converts a {@link JoinQuery} and its result to and from the messages of {@code facts.proto}. */
+/** Converts a {@link JoinQuery} and its result to and from the messages of {@code rows.proto}. */
 public final class JoinCodec {
 
     private JoinCodec() {}

@@ -4,8 +4,8 @@ import io.tempo.querier.facts.scan.FactSource;
 
 /**
  * A step of a diagnosis that joins split traces in a querier. One job gets all sources of a hash
- * range, which share no trace with other sources. It runs a {@link FactQuery} on each, and reduces
- * the results, so that their fragments never reach the query-frontend. Immutable.
+ * range, which share no trace with other sources. It runs a {@link FactQuery} on each source and
+ * combines the results, so the fragments never reach the query-frontend. Immutable.
  *
  * @param <R> the type of its result
  */

@@ -3,7 +3,10 @@ package io.tempo.querier.frontend;
 import java.util.Set;
 import java.util.UUID;
 
-/** Blocks appear to have been deleted before a query read them. */
+/**
+ * Thrown if blocks appear to have been deleted before a query could read them. The query then
+ * begins again with a new block list.
+ */
 final class BlocksGoneException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

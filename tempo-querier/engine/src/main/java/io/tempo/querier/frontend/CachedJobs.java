@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * The {@link ResultCache} as one run of jobs uses it: hits are jobs that are finished from the
- * start, and other results are stored before they are merged.
+ * Connects a list of jobs to the {@link ResultCache}. A job whose result is cached does not run.
+ * The results of the other jobs are added to the cache before they are merged.
  */
 final class CachedJobs {
 

@@ -30,9 +30,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The queries behind one answer of the diagnosis or the map. They share one view of the data, one
- * place in the queue and one time limit. Calls block, and fail as those of {@link QueryFrontend}
- * do. For one thread.
+ * Runs the queries that one request of the diagnosis needs. They share one snapshot of the data,
+ * one place in the queue and one time limit. Calls block, and throw the same exceptions as those of
+ * {@link QueryFrontend}. For one thread.
  */
 public final class DiagnosisQueries {
 

@@ -33,8 +33,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Runs the jobs of one query that read facts, or their sums. Calls block, and fail as those of
- * {@link QueryFrontend} do. For the query's thread.
+ * Runs the jobs of one query that read facts, or their sums. Calls block, and throw the same
+ * exceptions as those of {@link QueryFrontend}. For the query's thread.
  */
 public final class FactJobs {
 

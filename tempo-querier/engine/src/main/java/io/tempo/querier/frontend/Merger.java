@@ -7,8 +7,9 @@ import io.tempo.querier.job.PlannedJob;
 import java.util.List;
 
 /**
- * Makes the answer of one kind of query out of the results of its jobs. {@link #needs} and {@link
- * #floorNanos} are called by any thread, the others by the query's.
+ * Combines the results of a query's jobs into its response. Each kind of query has its own
+ * implementation. Any thread may call {@link #needs} and {@link #floorNanos}; only the query's
+ * thread calls the other methods.
  */
 @FunctionalInterface
 interface Merger {

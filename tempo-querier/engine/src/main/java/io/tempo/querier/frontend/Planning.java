@@ -36,8 +36,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
 /**
- * Calls the {@link ReadPlanner} for one query, and runs the jobs for the statistics that it asks
- * for. Block times and hash ranges serve all plans of the query. For the query's thread.
+ * Calls the {@link ReadPlanner} for one query, and runs jobs to get the statistics that the planner
+ * asks for. It keeps the times of blocks and the hash ranges of live-stores for the query's later
+ * plans. For the query's thread.
  */
 public final class Planning {
 

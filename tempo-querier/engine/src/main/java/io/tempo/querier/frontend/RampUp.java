@@ -7,9 +7,9 @@ import java.util.function.DoubleSupplier;
 import java.util.function.Predicate;
 
 /**
- * How many of a query's jobs may have begun. Queriers take hundreds of scans at once, but a search
- * often ends after the first few, so a query begins with few and adds more as results show that it
- * needs them. For the thread that merges results.
+ * Limits how many of a query's jobs may start. Queriers can take hundreds of scans at once, but a
+ * search often ends after the first few. So a query begins with few jobs, and starts more when
+ * their results show that it needs them. For the thread that merges results.
  */
 final class RampUp {
 

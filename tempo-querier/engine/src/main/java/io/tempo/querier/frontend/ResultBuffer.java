@@ -10,8 +10,8 @@ import java.util.PriorityQueue;
 import java.util.function.Supplier;
 
 /**
- * The results of a query's jobs from their arrival until they are merged, and which jobs are still
- * to be merged. Not thread-safe.
+ * Holds the results of a query's jobs from their arrival until they are merged, and tracks which
+ * jobs have not been merged yet. Not thread-safe.
  */
 final class ResultBuffer {
 

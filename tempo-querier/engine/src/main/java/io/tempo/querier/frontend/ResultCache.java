@@ -31,13 +31,14 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The results of jobs on stored blocks, within a number of bytes. Blocks never change, so a query
- * that is repeated, also with a window that has moved on, scans only new blocks and those at the
- * window's edges. Thread-safe.
+ * Caches the results of jobs on stored blocks, up to a number of bytes. Blocks never change, so a
+ * repeated query scans only new blocks, and those at the edges of its time range if that has moved.
+ * Thread-safe.
  *
- * <p>It has results of live blocks only: they are removed before a change of the block list
- * returns. A redaction waits until every frontend has seen that change, so none of its traces stay
- * here. A frontend whose polls fail cannot see it, and drops all results once its list is outdated.
+ * <p>It holds results of live blocks only. When a block leaves the block list, its results are
+ * removed before that update returns. A redaction waits until every frontend has seen the update,
+ * so no redacted trace stays here. A frontend whose polls fail cannot see updates, so it drops all
+ * results once its list is outdated.
  */
 public final class ResultCache {
 

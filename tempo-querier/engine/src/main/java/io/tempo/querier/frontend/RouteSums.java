@@ -26,11 +26,13 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Reads the route series of many stored blocks, and keeps their sums in the {@link ResultCache} in
- * place of the result of each job. The blocks of all partitions have the same keys and steps, so a
- * sum is little larger than one result. A <em>batch</em> is the blocks of one period and compaction
- * level: new blocks are added to its sum, and merging small blocks does not drop the sums of large
- * ones. For one use, by the query's thread.
+ * Reads the route series of many stored blocks, and caches their sums in the {@link ResultCache}.
+ * The results of the single blocks would exceed that cache. A sum is little larger than one result,
+ * because the blocks of all partitions have the same routes and steps.
+ *
+ * <p>Each sum covers a <em>batch</em>, which is the blocks of one period and one compaction level.
+ * New blocks are added to their batch's sum, and compacting small blocks does not invalidate the
+ * sums of large ones. For one use, by the query's thread.
  */
 final class RouteSums implements Merger {
     private final QuerySession session;

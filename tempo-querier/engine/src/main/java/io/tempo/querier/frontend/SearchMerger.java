@@ -17,7 +17,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Keeps the traces that come first in the order of a search. */
+/**
+ * Merges the results of a search's jobs, and keeps the traces that come first in the requested
+ * order.
+ */
 final class SearchMerger implements Merger {
 
     /** Jobs on stored data that a search for the newest traces begins with. */

@@ -13,16 +13,17 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Where a page of a search's results begins.
+ * Says where a page of a search's results begins.
  *
- * <p>A trace whose fragments are too far apart to be judged together belongs to the page that has
- * its first matching fragment; {@link WholeTraces} recognizes the others. While the blocks stay the
- * same, a position is therefore enough. A merge joins fragments, which gives the trace an earlier
- * start and a longer duration, and nothing in the merged block says where it stood before. The page
- * therefore also lists traces that a merge could move across the position.
+ * <p>The fragments of a trace may be too far apart in time to be joined. Such a trace belongs to
+ * the page that has its first matching fragment, and {@link WholeTraces} recognizes its other
+ * fragments on later pages. So the position of the last trace is enough while the blocks stay the
+ * same. But compaction may join the fragments between two pages, which gives the trace an earlier
+ * start and a longer duration. The page therefore also lists the traces that could be returned a
+ * second time in this way.
  *
- * @param after the pages before had all traces with a matching fragment up to here
- * @param shown traces of the pages before that may be found again
+ * @param after earlier pages have returned all traces with a matching fragment up to this position
+ * @param shown the traces of earlier pages that may be found again
  */
 public record SearchPage(Optional<TracePosition> after, List<Shown> shown) {
 

@@ -33,13 +33,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * One search, or one page of it. For the query's thread.
+ * Runs one search, or one page of it. For the query's thread.
  *
- * <p>Most searches test single spans and want the newest traces. A trace then matches if a fragment
- * does, and ranks no higher than that fragment. So they scan fragments, and {@link WholeTraces}
- * completes the few that come first. All other searches take the {@link SplitTraces} apart before
- * they scan. If traces drop out or fall back once they are whole, the search goes on from where it
- * stopped.
+ * <p>Most searches test single spans and want the newest traces. A trace then matches if one of its
+ * fragments does, and it is no newer than that fragment. So these searches scan fragments, and
+ * {@link WholeTraces} completes only the few traces that come first. If a completed trace no longer
+ * matches or turns out to be older, the search continues from where it stopped. All other searches
+ * find and join the {@link SplitTraces} before they scan.
  */
 final class SearchRun {
     /** Each step looks for split traces in this many times as much data as the one before. */

@@ -30,7 +30,10 @@ import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
-/** Adds up the series of a metrics query, in order, since sums of floats depend on it. */
+/**
+ * Runs a metrics query. It takes what rollups have, scans the rest, and adds up the series. Results
+ * are added in a fixed order, since sums of floating-point numbers depend on it.
+ */
 final class SeriesMerger implements Merger {
 
     /** Jobs to begin with; their results show how many fit in memory. */

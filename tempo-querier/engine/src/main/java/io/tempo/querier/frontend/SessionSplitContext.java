@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/** Gives the classes that find split traces the sources, jobs and memory of a query's session. */
+/** Implements {@link SplitContext} with the sources, jobs and memory of a {@link QuerySession}. */
 record SessionSplitContext(QuerySession session, List<Sources> searched) implements SplitContext {
 
     /** For split traces in all sources of the session. */

@@ -17,9 +17,10 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Collects tag names or values, in order, since a limit keeps those that were seen first.
+ * Collects tag names or values from the results of jobs. It merges them in a fixed order, because
+ * only the first ones are kept if there is a limit.
  *
- * @param <C> the collection
+ * @param <C> the type that collects the names or values
  */
 abstract class TagMerger<C> implements Merger {
 

@@ -5,8 +5,8 @@ import io.tempo.querier.job.JobFeature;
 import java.util.Set;
 
 /**
- * Queriers are connected, but none has the features that a job requires: the last one left after
- * the job was planned. The query is planned again.
+ * Thrown if no connected querier has the features that a job requires, because the last such
+ * querier left after the job was planned. The query is then planned again.
  */
 final class UnsupportedJobException extends RuntimeException {
 

@@ -31,8 +31,9 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The index files of one job, and which row groups of their blocks still have to be scanned. It
- * begins with all, and the files take away those that they exclude or answer for. For one thread.
+ * Holds the index files of one job, and tracks which row groups of their blocks still have to be
+ * scanned. At first these are all. Each lookup in the files removes the row groups that cannot
+ * match, or that it has answered for. For one thread.
  */
 final class FileSelection {
 

@@ -20,8 +20,8 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.stream.IntStream;
 
 /**
- * Reads of index files for one job, in parallel. The query can do without any of them, so a read
- * that fails or takes too long only has no result. For one thread.
+ * Reads index files for one job, in parallel. A read that fails or takes too long returns no
+ * result, and the query scans the blocks instead. For one thread.
  */
 final class IndexReads implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(IndexReads.class);

@@ -13,8 +13,9 @@ import io.tempo.querier.job.Task;
 import java.util.BitSet;
 
 /**
- * Takes tag names and values from summaries. A summary answers for the row groups that lie wholly
- * in the window. Of the others, only those need a scan that have something which was not found yet.
+ * Takes tag names and values from the summaries in index files. A summary answers for the row
+ * groups that lie wholly in the time range. A row group at the edge of the range is scanned only if
+ * its summary has a tag that has not been found elsewhere.
  */
 final class IndexedTags {
 

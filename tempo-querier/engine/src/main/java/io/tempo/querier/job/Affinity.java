@@ -6,8 +6,9 @@ import io.tempo.core.index.IndexEntry;
 import java.util.OptionalLong;
 
 /**
- * The keys by which jobs prefer queriers. Jobs that read the same data have the same key in every
- * query-frontend, so each querier caches only its share of the data.
+ * Computes the key from which a job's preferred querier is chosen. Jobs that read the same day
+ * file, or the same row group, have the same key in every query-frontend. So each querier caches
+ * only its share of the data.
  */
 public final class Affinity {
 

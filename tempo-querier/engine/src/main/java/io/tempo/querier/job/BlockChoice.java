@@ -6,8 +6,8 @@ import java.util.BitSet;
 import java.util.Map;
 
 /**
- * What its index says about one block of a query. Mutable, and not thread-safe: an index job fills
- * it in, and then hands it to the query.
+ * Says whether a query must scan one block, and which of its row groups, according to the block's
+ * index. An index job fills it in, and then hands it to the query. Not thread-safe.
  */
 public final class BlockChoice {
 

@@ -2,7 +2,10 @@ package io.tempo.querier.job;
 
 import io.tempo.core.block.BlockMeta;
 
-/** Measures blocks for the limits beyond which a query reads only a sample. */
+/**
+ * Measures the size of blocks, for comparison with the limits beyond which a query reads only a
+ * sample.
+ */
 public final class BlockSize {
     /** About twice the stored size of an ordinary trace. */
     private static final long TRACE_BYTES = 1_000;

@@ -7,7 +7,10 @@ import io.tempo.core.traceql.metrics.TimeAxis;
 import java.util.List;
 import java.util.Optional;
 
-/** The result of a job, and for which tasks with the same key it holds. Immutable. */
+/**
+ * The cached result of a job. It also decides whether the result is valid for the same query with
+ * another time range. Immutable.
+ */
 public final class CachedResult {
 
     private final long startNanos;

@@ -6,7 +6,10 @@ import io.tempo.core.jobs.PositionMessage;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TracePosition;
 
-/** Positions of traces as messages, for jobs and for the tokens of pages. */
+/**
+ * Converts trace ids and the positions of traces in a search's order to and from protobuf, for jobs
+ * and page tokens.
+ */
 public final class Positions {
 
     private Positions() {}

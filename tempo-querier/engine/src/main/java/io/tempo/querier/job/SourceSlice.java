@@ -16,10 +16,11 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A source, and the split traces of which it has a fragment.
+ * One source of a query, with its time range. In a job that joins split traces, it also has the ids
+ * of the traces to read from this source.
  *
- * @param source a whole block, spans in memory, or partitions of the span log
- * @param times of its spans, in unix nanoseconds
+ * @param source a block or some of its row groups, spans in memory, or partitions of the span log
+ * @param times the time range of its spans, in Unix nanoseconds
  */
 public record SourceSlice(TenantId tenant, Scope.Source source, Bounds times, TraceIds traces) {
     public static SourceSlice of(TenantId tenant, BlockMeta block) {

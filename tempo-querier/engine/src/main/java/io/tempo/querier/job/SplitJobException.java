@@ -1,8 +1,8 @@
 package io.tempo.querier.job;
 
 /**
- * A job on several partitions was refused: the query-frontend must split it. This is an ordinary
- * outcome, so it has no stack trace.
+ * Thrown if a job on several partitions is refused, so that the query-frontend must divide it into
+ * smaller jobs. This is an ordinary outcome, so it has no stack trace.
  */
 public final class SplitJobException extends RuntimeException {
 

@@ -14,12 +14,15 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Names to live-stores only those stored blocks whose sections they hold, where a day's blocks are
- * too many for each job.
+ * Tells live-stores which of their sections are already in stored blocks, so that a query does not
+ * count these spans twice. A section is the range of a partition's records that becomes one block.
+ * To list all stored blocks in each job would make the jobs too large, so this lists only those
+ * that the live-store holds.
  *
- * <p>A block's id does not tell its partition, so the first job on some partitions only asks for
- * their sections. Every later result lists the sections that were read, and counts only if none of
- * them is stored: another live-store may answer, or one that has read further. Thread-safe.
+ * <p>A block's id does not reveal its partition. So the first job on some partitions only asks
+ * which sections they have. Each later result lists the sections that were read. If one of these is
+ * stored, because another live-store has answered or has read further, the job is sent again with a
+ * longer list. Thread-safe.
  */
 public final class StoredSections {
 

@@ -2,7 +2,10 @@ package io.tempo.querier.job;
 
 import java.util.List;
 
-/** All that the result of a task depends on, besides its data and its time window. Immutable. */
+/**
+ * Identifies a task in the result cache. It has everything that the result depends on, except the
+ * data and the time range. Immutable.
+ */
 public record TaskKey(List<?> parts) {
 
     /** Creates a key of immutable values that compare by {@code equals}. */

@@ -19,9 +19,9 @@ import java.util.BitSet;
 import java.util.Optional;
 
 /**
- * The span fields needed to draw a trace, as columns: 36 bytes a span, with shared values stored
- * once. Spans come from several sources; one is known by its id and kind, and its parts and
- * repetitions are joined. Not thread-safe.
+ * The span fields that are needed to draw a trace, as columns. A span takes 36 bytes, and values
+ * that spans share are stored once. Spans may be added from several sources. Those with the same id
+ * and kind are merged into one. Not thread-safe.
  */
 public final class TraceOutline {
 

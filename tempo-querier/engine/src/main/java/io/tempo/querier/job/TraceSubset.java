@@ -3,10 +3,11 @@ package io.tempo.querier.job;
 import io.tempo.core.model.TraceIds;
 
 /**
- * Which traces of its scope a scan judges.
+ * Says how a scan treats the split traces in its data.
  *
- * @param without split traces, which another job judges as a whole
- * @param joinsRecent whether a live-store joins the fragments that it has of any other trace
+ * @param without the split traces that the scan leaves out, because another job evaluates them
+ *     whole
+ * @param joinsRecent whether a live-store joins its own fragments of all other traces
  */
 public record TraceSubset(TraceIds without, boolean joinsRecent) {
     /** Each fragment of each trace. */

@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The blocks that are read of a long time range, each with the blocks that it represents. {@link
- * BlockSampler} chooses them. Immutable.
+ * A sample of the blocks of a long time range. For each sampled block, it has the blocks that this
+ * one represents. {@link BlockSampler} draws it. Immutable.
  */
 public final class BlockSample implements Coverage {
 

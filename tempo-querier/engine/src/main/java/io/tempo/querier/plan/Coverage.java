@@ -7,8 +7,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /**
- * How much of its data a query reads. Weights, estimate marks and warnings follow from it.
- * Immutable.
+ * Says how much of its data a query reads. It determines how results are scaled, whether they are
+ * marked as estimates, and which warning the response has. Immutable.
  */
 public sealed interface Coverage
         permits Coverage.Complete,

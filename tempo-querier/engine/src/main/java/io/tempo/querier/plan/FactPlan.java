@@ -17,10 +17,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The plan for the facts of a time range. Immutable.
+ * Says which sources a diagnosis reads for a time range, how much of them, and where their split
+ * traces are joined. Immutable.
  *
- * @param window the time, its margin, and the share of each source's traces that is read
- * @param sources those in the time range, and those that may complete its split traces
+ * @param window the time range, its margin, and the share of each source's traces that is read
+ * @param sources the sources in the time range, and those nearby that may complete its split traces
  */
 public record FactPlan(
         ReadWindow window, List<SourceSlice> sources, Coverage coverage, JoinStrategy join)

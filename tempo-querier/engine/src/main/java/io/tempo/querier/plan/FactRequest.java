@@ -6,12 +6,13 @@ import io.tempo.querier.facts.scan.ReadWindow;
 import java.util.Optional;
 
 /**
- * The traces that the diagnosis wants to count.
+ * Describes to the {@link ReadPlanner} which traces a diagnosis wants to count.
  *
- * @param time only its first and last second matter
- * @param filter what some fragment of each wanted trace meets; empty if all traces are wanted
+ * @param time the time range; only its first and last second matter
+ * @param filter a condition that some fragment of each wanted trace meets; empty if all traces are
+ *     wanted
  * @param relatesSpans whether the filter can be decided only on whole traces
- * @param limit applies if blocks are sampled
+ * @param limit the size of the sample, if blocks have to be sampled
  */
 public record FactRequest(
         ReadWindow time,

@@ -1,10 +1,12 @@
 package io.tempo.querier.plan;
 
 /**
- * How much one search reads to describe its incidents, the worst first. Immutable.
+ * Limits how much a search for incidents reads to describe them. Incidents are described one by
+ * one, the worst first, each from the facts of its own time. In a long range, each gets only a
+ * small sample of blocks, and the search stops when it has used up its jobs. Immutable.
  *
- * @param isLong whether the range has more than six hours, and too many blocks for a job each
- * @param isLarge whether the range and the day before it have too many blocks for that
+ * @param isLong whether the range exceeds six hours, and has too many blocks to give each a job
+ * @param isLarge whether the range and the day before it together have too many blocks for that
  */
 public record IncidentLimits(boolean isLong, boolean isLarge) {
 

@@ -13,8 +13,13 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
- * Divides the sources of a time range into groups that share no trace, by their hash ranges. A
- * querier joins the split traces of each group. Immutable.
+ * Divides the sources of a time range into groups that share no trace, because their hash ranges
+ * are disjoint. A querier joins the split traces of each group, and each job gets only the Bloom
+ * filters of its own group. Immutable.
+ *
+ * <p>The query-frontend joins instead if the sources form only one group. That is so in monolithic
+ * mode, and if a block has no hash range, such as one of Tempo. It also joins for several tenants,
+ * for a filter that relates spans, for a sample of blocks, and if only errors are read.
  *
  * @param count the number of groups, at least two, which are numbered from 0
  */

@@ -16,7 +16,7 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * Chooses the scans of a search or a tag query that exceeds its limit. Their results are not
+ * Chooses which scans run if a search or a tag query exceeds its limit. Their results are not
  * scaled, unlike those of a {@link ScanSample}. Recent data is always scanned.
  */
 final class ScanLimits {

@@ -10,7 +10,10 @@ import io.tempo.querier.job.SourceSlice;
 
 import java.util.List;
 
-/** Measures sources by their metas alone. Times are Unix seconds. */
+/**
+ * Estimates the traces and row groups of sources from their metadata, without reading them. Times
+ * are Unix seconds.
+ */
 final class SourceSizes {
 
     private SourceSizes() {}

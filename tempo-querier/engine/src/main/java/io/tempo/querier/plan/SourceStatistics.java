@@ -17,12 +17,13 @@ import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 
 /**
- * What is known of the sources of one plan, beyond their metas. Immutable.
+ * The statistics about a query's sources that the {@link ReadPlanner} has been given so far. Unlike
+ * the blocks' metadata, most of them take jobs to read. Immutable.
  *
- * @param features those that a connected querier supports
- * @param matches tells the sources that may pass the request's filter
- * @param errors by a list of blocks, their errors, with the blocks numbered as in that list
- * @param recentRanges has no entry for a live-store that does not tell its hash ranges
+ * @param features the features that some connected querier supports
+ * @param matches tells whether a source may have traces that pass the request's filter
+ * @param errors a list of blocks, and their errors by the position of each block in that list
+ * @param recentRanges the hash ranges of the live-stores that have reported theirs
  */
 public record SourceStatistics(
         Set<JobFeature> features,

@@ -12,9 +12,10 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * When sources have their traces, for sampling them. That comes from the indexes of blocks. The
- * traces of any other source count as spread evenly between its bounds. Times are Unix seconds, and
- * ranges include both ends. Immutable.
+ * Estimates how the traces of each source are distributed over time, which samples need for their
+ * weights. The index of a block has that distribution. The traces of any other source are assumed
+ * to be spread evenly over its time range. Times are Unix seconds, and ranges include both ends.
+ * Immutable.
  */
 public final class SourceTimes {
     private static final long SECOND = 1_000_000_000;

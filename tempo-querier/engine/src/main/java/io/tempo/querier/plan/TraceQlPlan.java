@@ -5,10 +5,11 @@ import io.tempo.querier.job.PlannedJob;
 import java.util.List;
 
 /**
- * The plan of a search, a metrics query or a tag query, for what the indexes have left. Immutable.
+ * The plan of a search, a metrics query or a tag query. It covers the data that indexes have
+ * neither excluded nor answered for. Immutable.
  *
  * @param scans the jobs to run, in their order
- * @param candidates how many scans would read everything
+ * @param candidates the number of scans that it would take to read all of that data
  */
 public record TraceQlPlan(
         List<PlannedJob> scans, int candidates, Coverage coverage, JoinStrategy join)

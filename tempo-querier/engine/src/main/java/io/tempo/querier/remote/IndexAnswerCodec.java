@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The results of index jobs as messages. */
+/** Converts the results of index jobs to and from protobuf. */
 final class IndexAnswerCodec {
 
     private IndexAnswerCodec() {}

@@ -22,7 +22,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The tasks of index jobs as messages. */
+/** Converts the tasks of index jobs to and from protobuf. */
 final class IndexJobCodec {
 
     private IndexJobCodec() {}

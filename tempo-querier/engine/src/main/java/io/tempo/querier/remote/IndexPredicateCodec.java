@@ -10,7 +10,7 @@ import io.tempo.querier.job.Positions;
 
 import java.util.List;
 
-/** The conditions of index jobs as messages. */
+/** Converts the conditions of index jobs to and from protobuf. */
 final class IndexPredicateCodec {
 
     /**

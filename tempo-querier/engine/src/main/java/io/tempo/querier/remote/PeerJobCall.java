@@ -16,7 +16,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Sends a job to a member, and waits for as long as the query does and the member is healthy. */
+/**
+ * Sends a job to another replica, and waits for the result. It gives up when the query is cancelled
+ * or the replica becomes unhealthy.
+ */
 record PeerJobCall(PeerClient client, Member member, Job job, JobControl control) {
     private static final long CANCEL_CHECK_MILLIS = 50;
 

@@ -23,9 +23,9 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Runs jobs on the recent data of a member: directly if it is this instance, otherwise by a call to
- * its {@link LiveStoreServer}. A member that does not answer is named in the result, which makes
- * the answer partial. Thread-safe.
+ * Runs jobs on the recent data of a replica. It runs them directly if that is this process, and
+ * otherwise calls the replica's {@link LiveStoreServer}. If a replica does not answer, the result
+ * names it, and the response is marked as partial. Thread-safe.
  */
 public final class PeerJobs implements JobRunner {
     private final Supplier<MembershipSnapshot> snapshot;

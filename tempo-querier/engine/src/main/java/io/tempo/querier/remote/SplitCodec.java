@@ -22,7 +22,7 @@ import io.tempo.querier.job.TraceSubset;
 
 import java.util.Optional;
 
-/** The parts of jobs and answers that are about split traces, as messages. */
+/** Converts the parts of jobs and results that concern split traces to and from protobuf. */
 final class SplitCodec {
     private SplitCodec() {}
 

@@ -25,9 +25,10 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * Gives each scan of a stored block, and each job on day files, to the member that owns its key, so
- * that a query uses the processors of all members, and each caches only its share. If that fails in
- * any way, the scan runs here, so no answer depends on another member. Thread-safe.
+ * Distributes the scans of stored blocks, and the jobs on day files, among the replicas. Each job
+ * goes to the replica that its affinity key selects. So a query uses the processors of all
+ * replicas, and each caches only its share of the data. If the other replica fails in any way, the
+ * job runs here instead. Thread-safe.
  */
 public final class SpreadScans implements JobRunner {
     private static final Logger LOG = LoggerFactory.getLogger(SpreadScans.class);

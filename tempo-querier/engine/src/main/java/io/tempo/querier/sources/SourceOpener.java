@@ -14,7 +14,9 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Opens the data of tenants for queries. Thread-safe. */
+/**
+ * Takes the snapshot of a tenant's recent data and stored blocks that one query reads. Thread-safe.
+ */
 public final class SourceOpener {
 
     private static final Logger log = LoggerFactory.getLogger(SourceOpener.class);

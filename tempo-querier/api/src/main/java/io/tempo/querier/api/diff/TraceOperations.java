@@ -27,9 +27,9 @@ import java.util.Set;
 import java.util.function.IntFunction;
 
 /**
- * The spans of a trace by service and operation, which for a database query is its statement. This
- * shows an N+1 query, and its fix. The web UI has the same thresholds in {@code trace/repeats.ts}.
- * Immutable.
+ * Groups the spans of a trace by service and operation. The operation of a database query is its
+ * statement, so comparing two traces shows whether an N+1 query has appeared or has been fixed. The
+ * web UI has the same thresholds in {@code trace/repeats.ts}. Immutable.
  */
 public final class TraceOperations {
 

@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Shortens a JSON answer to what a language model can read. The fields of an object share its room
- * fairly, a list keeps its first entries, and a text its beginning. The field {@code omitted} then
- * says what is missing and how to ask for it.
+ * Shortens a JSON response to a size that a language model can read. The fields of an object get
+ * equal shares of the space, a list keeps its first entries, and a string keeps its beginning. The
+ * field {@code omitted} then says what is missing and how to ask for it.
  */
 public final class AnswerLimit {
 

@@ -3,7 +3,7 @@ package io.tempo.querier.api.mcp;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
-/** A message that cannot be answered, with its JSON-RPC code. */
+/** Thrown if an MCP request cannot be answered. It has the JSON-RPC error code. */
 final class RpcException extends Exception {
 
     static final int PARSE_ERROR = -32700;

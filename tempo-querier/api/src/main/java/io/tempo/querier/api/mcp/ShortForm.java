@@ -19,8 +19,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Rewrites an answer of the HTTP API for a model that pays for each word: the cause first, times as
- * text, attributes as objects, and no fields that are empty or that only UI pages need.
+ * Rewrites a response of the HTTP API so that it takes few tokens of a language model. The root
+ * cause comes first, times become text, and attributes become objects. Fields that are empty, or
+ * that only the web UI needs, are removed.
  */
 public final class ShortForm {
 

@@ -11,8 +11,8 @@ import java.util.Base64;
 import java.util.function.UnaryOperator;
 
 /**
- * The rules of the protocol's revision 2026-07-28, which has no {@code initialize}: each request
- * names its revision, and repeats its method in headers for proxies.
+ * Checks requests of the MCP revision 2026-07-28, which has no {@code initialize} request. Instead,
+ * each request names its revision, and repeats its method in HTTP headers for proxies.
  */
 final class StatelessRevision {
 

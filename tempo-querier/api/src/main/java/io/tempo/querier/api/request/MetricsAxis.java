@@ -4,11 +4,11 @@ import io.tempo.core.model.GoDuration;
 import io.tempo.core.traceql.metrics.TimeAxis;
 
 /**
- * Chooses the time axis of a metrics query. No answer reaches beyond a latest time, which is now or
- * {@code query_end_cutoff} before it.
+ * Chooses the start, end and step of a metrics query. The result never ends later than now, minus
+ * {@code query_end_cutoff}.
  *
- * @param nowNanos unix nanoseconds
- * @param cutoffNanos how close to now a query may end; 0 for up to now
+ * @param nowNanos the current time in Unix nanoseconds
+ * @param cutoffNanos how long before now a query must end; 0 lets it end now
  */
 record MetricsAxis(long nowNanos, long cutoffNanos) {
 

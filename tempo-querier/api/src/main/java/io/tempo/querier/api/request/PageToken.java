@@ -12,11 +12,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a client holds to get the next page of a search. It has all state, so any frontend can go
- * on, at any time. It grants nothing: a forged one only gives a page of the caller's own search.
+ * The token with which a client gets the next page of a search. It holds all state of the search,
+ * so any query-frontend can continue it at any time. It needs no signature, because a forged token
+ * only gives another page of the caller's own data.
  *
- * @param question a hash of what is searched for
- * @param window that of the first page, so that relative times do not move
+ * @param question a hash of the query or the tags
+ * @param window the time range of the first page, so that relative times do not move
  */
 public record PageToken(int question, TimeWindow window, SearchPage page) {
 

@@ -6,7 +6,7 @@ import com.google.protobuf.Message;
 
 import io.tempo.core.json.Json;
 
-/** Answers as JSON trees, which can be changed before they are sent. */
+/** Converts responses to JSON trees, so that callers can change them before they are sent. */
 public final class JsonTrees {
 
     private JsonTrees() {}

@@ -11,7 +11,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.function.IntConsumer;
 
-/** Writes an outline as JSON. For one thread. */
+/**
+ * Writes the outline of a trace, which has the span fields needed to draw it, as JSON. For one
+ * thread.
+ */
 public final class OutlineJson {
 
     private final TraceOutline outline;

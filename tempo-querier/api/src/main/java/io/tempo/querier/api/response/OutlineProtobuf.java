@@ -15,7 +15,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 
-/** Writes an outline as {@code outline.proto} describes it. For one thread. */
+/**
+ * Writes the outline of a trace, which has the span fields needed to draw it, as {@code
+ * outline.proto} describes it. For one thread.
+ */
 public final class OutlineProtobuf {
 
     private static final Column[] COMMON = {

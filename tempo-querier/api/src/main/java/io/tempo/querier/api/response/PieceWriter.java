@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 
 /**
  * Sends a large response in pieces. One piece is encoded while the previous one is compressed and
- * sent, and no more than these two wait for a slow client. For one thread.
+ * sent, so a slow client holds at most two pieces in memory. For one thread.
  */
 public final class PieceWriter {
 

@@ -12,8 +12,8 @@ import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.TraceQlException;
 
 /**
- * Errors as JSON (RFC 9457), for clients that accept its media type. An error in a query has its
- * place beside it: {@code line}, {@code column} and {@code length}, as {@link Position} counts.
+ * Writes errors as JSON (RFC 9457), for clients that accept this media type. An error in a query
+ * also has the fields {@code line}, {@code column} and {@code length}; see {@link Position}.
  */
 public final class ProblemDetails {
 

@@ -21,9 +21,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Writes the body of a trace by id page by page, in pieces of about {@link PieceWriter#PIECE}
- * bytes. In protobuf each page is a message of its own, which parsers merge into one. For one
- * thread.
+ * Writes the response to a lookup by trace id, page by page, in pieces of about {@link
+ * PieceWriter#PIECE} bytes. In protobuf each page is a message of its own, and parsers merge these
+ * into one. For one thread.
  */
 public final class TraceBody {
 

@@ -17,7 +17,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/** The attributes that spans of some time have, and which of them a typed key may mean. */
+/**
+ * The attribute names that occur in a time range. It finds the names that a user may have meant by
+ * an incomplete or misspelled key.
+ */
 public final class KnownAttributes {
 
     /** No attributes. */

@@ -4,8 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Regular expressions for the decimal numbers in a range, which some SDKs send as text. TraceQL
- * compares texts by their characters, so that "60" is more than "500".
+ * Builds regular expressions that match the decimal numbers in a range. They are needed because
+ * some SDKs send numbers as strings, which TraceQL compares by their characters, so that "60" is
+ * more than "500".
  */
 final class NumberTexts {
 

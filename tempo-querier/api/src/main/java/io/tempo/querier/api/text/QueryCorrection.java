@@ -9,7 +9,10 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Corrects common mistakes in a query: a missing scope, quote or unit; ==, AND and OR. */
+/**
+ * Corrects common mistakes in a TraceQL query. It adds a missing scope, quote or unit, and replaces
+ * {@code ==}, {@code AND} and {@code OR}.
+ */
 public final class QueryCorrection {
 
     /** A comparison, a brace, a string that is skipped, or a logical operator as a word. */

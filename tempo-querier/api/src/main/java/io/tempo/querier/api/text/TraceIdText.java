@@ -8,11 +8,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Something in a pasted text that may be a trace id.
+ * A part of a pasted text that may be a trace id.
  *
  * @param digits the id as it was written, without separators
- * @param isCertain whether its label or its form shows that the text is about this id alone. An
- *     order's number or a hash may only look like one.
+ * @param isCertain whether a label or the format shows that it is a trace id. Otherwise it may be
+ *     an order number or a hash
  */
 public record TraceIdText(String digits, boolean isCertain) {
 

@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Sends the alerts of all tenants to one Alertmanager. It has its own thread, so that an instance
- * that hangs delays no other. Thread-safe.
+ * Sends the alerts of all tenants to one Alertmanager. It has its own thread, so that an
+ * Alertmanager that hangs does not delay the others. Thread-safe.
  */
 final class Delivery implements AutoCloseable {
 

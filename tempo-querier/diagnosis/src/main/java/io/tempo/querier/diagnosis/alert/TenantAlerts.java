@@ -21,9 +21,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Turns the faults of one tenant into alerts. What is remembered bridges failed searches, and keeps
- * an alert firing when its fault moves to another culprit, becomes more severe or gets no requests.
- * After a restart, that memory comes from Alertmanager. Thread-safe.
+ * Turns the faults of one tenant into alerts, and remembers these between searches. So an alert
+ * keeps firing when a search fails, and when its fault moves to another culprit, becomes more
+ * severe or gets no requests. After a restart, the alerts are read back from Alertmanager.
+ * Thread-safe.
  */
 final class TenantAlerts {
 

@@ -11,7 +11,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** The slow or failed calls behind a {@link Difference}. It compares them with the time before. */
+/**
+ * Describes the slow or failed calls behind a {@link Difference}, and compares them with the calls
+ * before the queried time range.
+ */
 final class AffectedCalls {
 
     /**

@@ -13,8 +13,9 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The spans whose attributes may explain the findings of a comparison. A client passes the plan
- * back to read these attributes, so that the comparison is not repeated. Immutable.
+ * Names the spans whose attributes may explain the findings of a comparison. A quick comparison
+ * returns this plan in place of the attributes. The client passes it back in a later request, which
+ * then reads the attributes without repeating the comparison. Immutable.
  */
 public final class AttributePlan {
     final List<Calls> calls;

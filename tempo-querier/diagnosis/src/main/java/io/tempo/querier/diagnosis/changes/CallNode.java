@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /**
  * A node of a {@link CallTree}: an operation at one path from a root. It holds the {@link
- * NodeCalls}s that the current traces and the baseline traces made to it. Not thread-safe.
+ * NodeCalls} of each current trace and each baseline trace that reached it. Not thread-safe.
  */
 final class CallNode {
 

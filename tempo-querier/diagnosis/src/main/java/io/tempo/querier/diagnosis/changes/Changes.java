@@ -37,8 +37,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Finds what changed between the current traces and a baseline. It samples both filters, merges the
- * samples into a {@link CallTree}, and ranks the {@link Differences} in that tree. Not thread-safe.
+ * Finds what changed between the current traces and a baseline. It draws a sample of each, merges
+ * the samples into a {@link CallTree}, and ranks the {@link Differences} in that tree. Not
+ * thread-safe.
  */
 public final class Changes {
 

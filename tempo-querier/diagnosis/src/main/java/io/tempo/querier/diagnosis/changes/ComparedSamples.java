@@ -18,9 +18,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The samples of the current selection and of its baseline. A trace that is in both selections
- * counts only as current. So a baseline that contains the current selection means "all the other
- * traces".
+ * The samples of the current traces and of their baseline. A trace that passes both filters counts
+ * only as current. So a baseline that contains the current traces means "all the other traces".
  */
 record ComparedSamples(
         DiagnosisSession session,

@@ -16,8 +16,9 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * All calls that one trace makes to one node of a {@link CallTree}, added up. It copies the numbers
- * that each test reads of every node, which would otherwise cost a cache miss each time.
+ * The sum of all calls that one trace makes to one node of a {@link CallTree}. It has its own copy
+ * of the numbers that the statistical tests read, because following a reference for each would cost
+ * a CPU cache miss.
  *
  * @param isOrigin whether an error began in one of the calls
  */

@@ -26,8 +26,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * One line of the error report: the requests that have the same error, with the code that describes
- * them. Not thread-safe.
+ * One line of the error report. It counts and describes the requests that have the same error. Not
+ * thread-safe.
  */
 final class ErrorGroup {
     private static final int MAX_MESSAGES = 5;

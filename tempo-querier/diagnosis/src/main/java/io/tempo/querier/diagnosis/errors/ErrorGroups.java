@@ -30,8 +30,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Groups the errors in a filter of traces by where and how they began, for the error report. Not
- * thread-safe.
+ * Builds the error report, in which the errors of some traces are grouped by where and how they
+ * began. Not thread-safe.
  */
 public final class ErrorGroups {
     private static final int MAX_GROUPS = 100;

@@ -11,9 +11,9 @@ import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import java.util.Comparator;
 
 /**
- * Finds the namespace of the service in which an incident shows: its {@code k8s.namespace.name}, or
- * else its {@code service.namespace}. Only the time around the incident's start is read, so that
- * every process finds the same for as long as the alert fires.
+ * Finds the namespace of the service that an incident affects: its {@code k8s.namespace.name}, or
+ * else its {@code service.namespace}. The namespace is a label of the alert, and must not change
+ * while that fires. So only the spans around the incident's start are read.
  */
 final class AffectedNamespace {
     private static final String FIELD = "resource.k8s.namespace.name";

@@ -6,7 +6,10 @@ import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import java.util.Comparator;
 import java.util.List;
 
-/** Chooses the times in which <i>Changes</i> shows what an incident has changed. */
+/**
+ * Chooses the two time ranges that the page <i>Changes</i> compares for an incident: the incident's
+ * own time, and a healthy time before it.
+ */
 final class ComparedTimes {
 
     /**

@@ -7,8 +7,8 @@ import io.tempo.querier.diagnosis.incident.series.RequestSums;
 import java.util.Map;
 
 /**
- * A period in which requests spent far longer on one thing than in the baseline, or called it far
- * more often.
+ * A period in which requests spent far longer than usual in one place, such as a database or their
+ * own code, or called a dependency far more often.
  *
  * @param addedMillis the waiting time that the delay has added, for all requests together
  * @param slow the slow requests

@@ -11,7 +11,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What the describer of one kind of anomaly has found out about an incident.
+ * The cause, the impact and the examples of an incident. The describer of each kind of anomaly
+ * returns these to the {@link IncidentDescriber}.
  *
  * @param cause the anomaly that gives the incident its title
  * @param measured the anomaly that gives its before-and-after figure

@@ -11,7 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
 
-/** Computes an incident's figure over time, from the series in which it was detected. */
+/**
+ * Computes the chart of an incident, such as its error rate over time, from the series in which the
+ * incident was detected.
+ */
 final class IncidentChart {
 
     private static final int MAX_POINTS = 90;

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * An incident with its severity. A fault that recurs is listed each time, but its occurrences are
- * rated together, and make one alert.
+ * An incident with its severity. A fault that recurs is listed once for each occurrence, but its
+ * occurrences are rated together, and share one alert.
  *
  * @param first the first of the occurrences with this severity; for most incidents, the incident
  *     itself

@@ -11,7 +11,10 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 
-/** Describes a stop in traffic. It has no traces to read, so the time series say everything. */
+/**
+ * Describes an incident in which traffic has stopped. Such an incident has no traces, so the
+ * description comes only from the time series.
+ */
 final class SilenceDescriber {
 
     private SilenceDescriber() {}

@@ -13,9 +13,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Chooses the series in which a long range is searched for slowdowns. That search takes about 20 µs
- * for each step with requests, which is a minute for thousands of series over two weeks. Series are
- * ranked by the waiting time that their worst step adds, since slowdowns are ranked by that too.
+ * Chooses which series of a long range are searched for slowdowns. That search takes about 20 µs
+ * for each step with requests, or a minute for thousands of series over two weeks. So it is limited
+ * to the series whose worst step adds the most waiting time, which is also how slowdowns are
+ * ranked.
  */
 final class SlowestSeries {
 

@@ -23,7 +23,10 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Builds the service map of a filter of traces. Not thread-safe; use one builder for each map. */
+/**
+ * Builds the service map of the traces that a filter selects. Not thread-safe; use one builder for
+ * each map.
+ */
 public final class MapBuilder {
     /**
      * Limits the edges of a map, since a crawler calls more hosts than anyone can look at. Edges

@@ -2,7 +2,7 @@ package io.tempo.querier.diagnosis.map;
 
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 
-/** Writes queries for spans anywhere in the traces of a selection. */
+/** Writes TraceQL queries that find spans anywhere in the traces that a filter selects. */
 final class SpanQueries {
 
     private SpanQueries() {}

@@ -19,7 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Counts the requests of a filter by their start and duration. Not thread-safe. */
+/** Counts the requests that pass a filter, by their start time and duration. Not thread-safe. */
 public final class Requests {
     private final Table<Integer, Integer, double[]> cells = TreeBasedTable.create();
     private boolean lacksRoots;

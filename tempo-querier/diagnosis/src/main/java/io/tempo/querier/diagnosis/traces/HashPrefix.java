@@ -7,10 +7,11 @@ import io.tempo.querier.plan.ReadBudget;
 import java.util.List;
 
 /**
- * The trace ID hashes up to some value. Their traces are a uniform sample of any time range. With
- * Kafka they lie in the blocks of a few partitions, so the other blocks need not be read.
+ * Selects the traces whose ID hash is below some value, which are a uniform sample of any time
+ * range. With Kafka they lie in the blocks of a few partitions, so the other blocks need not be
+ * read.
  *
- * @param share of all hashes; above 0, and at most 1
+ * @param share the selected fraction of all hashes; above 0, and at most 1
  */
 record HashPrefix(double share) {
 

@@ -16,8 +16,14 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Gives a block that lies wholly inside a time range a query that does not name that range, so that
- * the result cache also serves a range that has moved.
+ * Lets the result cache serve a diagnosis whose time range has moved, as after a refresh of the
+ * page. The cache's key includes the query, and so its time range. But the result for a block that
+ * lies wholly inside the range does not depend on that range, so this class gives such a block a
+ * query for all times. Only the blocks at the edges are then read again.
+ *
+ * <p>This applies to listing orphans, reading fragments, and counting errors. The cache still
+ * misses if a result exceeds an eighth of it, or if the orphans have changed, since each query
+ * after the listing contains their Bloom filter.
  */
 final class InnerBlocks {
     /** Steps are numbered by an int, so they begin at a multiple of this, about half a year. */

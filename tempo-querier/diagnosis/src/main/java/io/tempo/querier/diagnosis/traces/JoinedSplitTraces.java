@@ -38,10 +38,10 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * The traces of a {@link FactReader} that may be stored in several blocks, each put together from
- * these blocks' facts, with its outcome and errors. If {@linkplain JoinGroups queriers join them},
- * it has only the few whose outcome was unsure, and those that were fetched {@link #with} a test.
- * Immutable.
+ * The split traces of a {@link FactReader}, each joined from the facts of its fragments, with its
+ * outcome and errors. If {@linkplain JoinGroups queriers do the join}, this holds only a few of
+ * them: those whose outcome the facts could not decide, and those that were fetched by {@link
+ * #with}. Immutable.
  */
 final class JoinedSplitTraces implements Cacheable {
     private static final int ERROR_BYTES = 250;

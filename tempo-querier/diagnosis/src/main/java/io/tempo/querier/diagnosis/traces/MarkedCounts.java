@@ -15,9 +15,10 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * The counts of a {@link FilteredTraces} that pages show. This is the one place that decides which
- * of them are estimates: a page only asks {@link Count#isEstimate}. Sampling, duplicate spans,
- * guessed outcomes of split traces and folded errors each affect different counts. Not thread-safe.
+ * Gives the counts of a {@link FilteredTraces} to reports, and marks those that are estimates. This
+ * is the one place that decides so; a report only asks {@link Count#isEstimate}. Sampling,
+ * duplicate spans, guessed outcomes of split traces, and rare errors that were counted together
+ * each affect different counts. Not thread-safe.
  */
 public final class MarkedCounts {
     private final FilteredTraces population;

@@ -28,8 +28,8 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * The spans of a {@link FactPlan} whose parent is not in the same source. They mark the traces that
- * may be split. Immutable, and equal only to itself.
+ * Lists the orphans in the sources of a {@link FactPlan}. An orphan is a span whose parent is not
+ * in the same source, so its trace may be split. Immutable, and equal only to itself.
  */
 final class OrphanListing implements Cacheable {
 

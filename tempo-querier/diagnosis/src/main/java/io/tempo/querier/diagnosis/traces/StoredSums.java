@@ -29,10 +29,11 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Adds up the counts and route series that indexes have precomputed for all traces. Day files have
- * the sums of many blocks. Any other block is asked by a job, for all its time and in the steps of
- * a day file. The result is then the same, and the result cache can serve every time range. A trace
- * that is stored in several blocks counts in each. Not thread-safe.
+ * Adds up the counts and route series that indexes have precomputed for all traces. A day file has
+ * the sums of many blocks, and is used as long as all these blocks are live. Every other block gets
+ * a job, which returns its counts for all its time and in the steps of a day file. That result does
+ * not depend on the queried range, so the result cache can serve any range. A split trace counts
+ * once in each of its blocks. Not thread-safe.
  */
 final class StoredSums {
     private static final ReadWindow ALL_TIMES = ReadWindow.of(0, CountSpec.MAX_SECOND);

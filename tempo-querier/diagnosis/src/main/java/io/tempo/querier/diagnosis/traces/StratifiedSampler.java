@@ -34,10 +34,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Draws a stratified sample of a population's traces, with their call trees. Each trace belongs to
- * one stratum: that of its first error, or else that of its root operation. Small strata are
- * sampled at a higher rate, so that rare errors appear. If 30 of a stratum's 600 traces are drawn,
- * each gets the weight 20. Not thread-safe.
+ * Draws a stratified sample of some {@link FilteredTraces}, with their call trees. Each trace
+ * belongs to one stratum: that of its first error, or else that of its root operation. Small strata
+ * are sampled at a higher rate, so that rare errors appear. If 30 of a stratum's 600 traces are
+ * drawn, each gets the weight 20. Not thread-safe.
  */
 public final class StratifiedSampler {
     /**

@@ -19,9 +19,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The data that a {@link FactQuery} reads: one row group of a block, or about ten seconds of the
- * spans in memory. It offers the rows of that data, which are summaries of each trace, error and
- * span. Methods throw {@link IOException} if the block cannot be read. Not thread-safe.
+ * The data that a {@link FactQuery} reads: one row group of a block, or one slice of the spans in
+ * memory. It offers the facts of each trace, error and span in that data. Methods throw {@link
+ * IOException} if the block cannot be read. Not thread-safe.
  */
 public interface FactSource {
     /** Returns a summary of each trace of this row group. */

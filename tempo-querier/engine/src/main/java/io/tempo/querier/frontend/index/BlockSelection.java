@@ -18,8 +18,9 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Which row groups of a query's blocks still have to be scanned. It begins with all, and the
- * results of index jobs take away those that are excluded or answered. For the query's thread.
+ * Tracks which row groups of a query's blocks still have to be scanned. At first these are all. The
+ * results of index jobs remove the row groups that cannot match, or that an index has answered for.
+ * For the query's thread.
  */
 public final class BlockSelection {
 

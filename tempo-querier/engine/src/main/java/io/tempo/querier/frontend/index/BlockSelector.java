@@ -43,8 +43,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Narrows the blocks of a query down with rounds of index jobs. Each round has only the blocks that
- * still need a scan. For the query's thread.
+ * Runs rounds of index jobs to find the blocks that a query need not scan. Each round covers only
+ * the blocks that the rounds before have left. For the query's thread.
  */
 public final class BlockSelector {
 

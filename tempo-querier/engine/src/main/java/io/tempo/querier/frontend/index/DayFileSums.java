@@ -27,9 +27,9 @@ import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 
 /**
- * Has index jobs add up the sums that day files hold for the diagnosis. A sum is used only if all
- * its blocks are among the query's blocks, so nothing counts that retention or a redaction has
- * removed. For the query's thread.
+ * Runs the index jobs that add up the diagnosis's precomputed sums in day files. A sum is used only
+ * if all its blocks are among the query's blocks, so data that retention or a redaction has removed
+ * never counts. For the query's thread.
  */
 public final class DayFileSums {
 

@@ -3,7 +3,7 @@ package io.tempo.querier.frontend.index;
 import java.util.Map;
 
 /**
- * What indexes did for the stored blocks in the window of a query.
+ * Counts how indexes helped with the stored blocks in a query's time range, for {@code explain}.
  *
  * @param dayFiles day files that were asked
  * @param blockIndexes indexes of single blocks that were asked

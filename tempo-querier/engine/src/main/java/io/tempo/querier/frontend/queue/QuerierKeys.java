@@ -5,8 +5,9 @@ import io.tempo.core.peers.Rendezvous;
 import java.util.BitSet;
 
 /**
- * Some queriers by the hashes of their names, which are the same in every query-frontend. A querier
- * that joins or leaves changes the preference only of its own share of the jobs. Immutable.
+ * A set of queriers, from which a rendezvous hash chooses the preferred one for each job. Queriers
+ * are identified by the hashes of their names, so every query-frontend makes the same choice. If a
+ * querier joins or leaves, only its own share of the jobs moves. Immutable.
  */
 public record QuerierKeys(long[] keys) {
 

@@ -16,7 +16,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Follows {@link TraceChains} from the known fragments of a query's traces into further sources.
+ * Finds the remaining fragments of some traces. It runs jobs on the sources that are close in time
+ * to a known fragment, and repeats that for each new fragment; see {@link TraceChains}.
  */
 public final class ChainLookup {
 

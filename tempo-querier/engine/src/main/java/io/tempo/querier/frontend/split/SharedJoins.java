@@ -14,8 +14,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
 
 /**
- * Keeps the joins of split traces for some seconds, so that the requests of a UI page share one.
- * Thread-safe.
+ * Keeps the result of a join of split traces for some seconds, so that the requests of a UI page
+ * share it. Thread-safe.
  */
 public final class SharedJoins {
     private static final int POOL_DIVISOR = 16;

@@ -26,10 +26,11 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Plans the jobs that find the split traces of a query. Every trace that matters has a fragment in
- * a <em>target</em>: a source at the query's time, or one that the indexes leave for one of its
- * filters. A job compares the targets of some hours with the sources near them. A busy hour has a
- * job for each hash range.
+ * Plans the jobs that find the split traces of a query. Only traces with a fragment in a
+ * <em>target</em> can match. A target is a source in the query's time range, or one that the
+ * indexes do not exclude for one of the query's filters. Each job compares the trace ids of the
+ * targets of some hours with those of the sources near them. A busy hour has one job for each hash
+ * range.
  */
 final class SplitPlanner {
     /** A job has the targets of the longest of these periods that is within its limits. */

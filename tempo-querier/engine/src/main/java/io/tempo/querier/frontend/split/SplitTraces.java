@@ -36,14 +36,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The split traces of a query that judges whole traces. Scans of sources leave them out, and
- * further jobs join them. They are found newest first, so a search that ends early compares few
- * sources.
+ * Finds the split traces for a query that needs whole traces, such as {@code {a} >> {b}}. The
+ * query's scans leave these traces out, and further jobs join them. They are found newest first, so
+ * a search that ends early compares few sources.
  *
- * <p>They are found in rounds, each of as many hours and hash ranges as fit in half of the memory.
- * After a round, the caller runs its joins and the scans that are {@linkplain #byKnown ready}, and
- * lets {@link #release} drop their ids. So the memory does not grow with the query's time or the
- * traffic. For the query's thread.
+ * <p>They are found in rounds. Each round covers as many hours and hash ranges as fit in half of
+ * the memory for trace ids. After a round, the caller runs its joins and the scans that are
+ * {@linkplain #byKnown ready}, and calls {@link #release} to drop their ids. So the memory does not
+ * grow with the time range or the traffic. For the query's thread.
  */
 public final class SplitTraces {
 

@@ -1,9 +1,9 @@
 package io.tempo.querier.diagnosis.incident.series;
 
 /**
- * The requests of some time steps.
+ * The fraction of the requests in some time steps that failed or were slow.
  *
- * @param bad those that had an error or were slow
+ * @param bad the requests that had an error or were slow
  */
 public record Share(RequestSums all, RequestSums bad) {
 
