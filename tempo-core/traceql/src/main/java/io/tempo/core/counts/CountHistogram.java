@@ -44,27 +44,27 @@ public final class CountHistogram {
     }
 
     /**
-     * Adds {@code more} to the count of a {@linkplain CountCells#binOf duration bin}, in the plan's
+     * Adds {@code more} to the count of a {@linkplain CountCells#binOf duration bin}, in the spec's
      * step that contains {@code second}.
      */
-    public void add(CountSpec plan, long second, int bin, long more) {
-        cells.add(plan.stepOf(second), bin, more);
+    public void add(CountSpec spec, long second, int bin, long more) {
+        cells.add(spec.stepOf(second), bin, more);
         count += more;
         firstSecond = Math.min(firstSecond, second);
         lastSecond = Math.max(lastSecond, second);
     }
 
     /**
-     * Adds those counts of another tally that lie within the time range of {@code plan}. {@code
+     * Adds those counts of another tally that lie within the time range of {@code spec}. {@code
      * ofOther} gives the start and the length of the other tally's time steps.
      */
-    void add(CountHistogram other, CountSpec ofOther, CountSpec plan) {
+    void add(CountHistogram other, CountSpec ofOther, CountSpec spec) {
         long first = Math.min(firstSecond, other.firstSecond);
         other.cells.forEach(
                 (step, bin, more) -> {
                     long second = ofOther.startSecond() + step * ofOther.stepSeconds();
-                    if (plan.covers(second)) {
-                        add(plan, second, bin, more);
+                    if (spec.covers(second)) {
+                        add(spec, second, bin, more);
                     }
                 });
         if (ofOther.stepSeconds() > 1) {
@@ -79,7 +79,7 @@ public final class CountHistogram {
      */
     void addTo(
             Supplier<CountHistogram> target,
-            CountSpec plan,
+            CountSpec spec,
             CountSpec own,
             long fromSecond,
             long toSecond) {
@@ -89,7 +89,7 @@ public final class CountHistogram {
                     long second = own.startSecond() + step * own.stepSeconds();
                     if (second >= fromSecond && second < toSecond) {
                         CountHistogram to = sum.get();
-                        to.cells.add(plan.stepOf(second), bin, more);
+                        to.cells.add(spec.stepOf(second), bin, more);
                         to.count += more;
                         to.firstSecond = Math.min(to.firstSecond, Math.max(second, firstSecond));
                         long last = Math.min(second + own.stepSeconds() - 1, lastSecond);
@@ -98,8 +98,8 @@ public final class CountHistogram {
                 });
     }
 
-    /** Adds the scaled counts of a sample that has the steps of {@code plan}. */
-    void add(CountHistogram sample, CountSpec plan, Expansion expansion) {
+    /** Adds the scaled counts of a sample that has the steps of {@code spec}. */
+    void add(CountHistogram sample, CountSpec spec, Expansion expansion) {
         // Counts are whole numbers. Carrying the remainder over keeps their total right.
         double[] remainder = {0};
         sample.cells.forEach(
@@ -110,23 +110,23 @@ public final class CountHistogram {
                                     remainder[0] += weight * (double) more;
                                     long whole = Math.round(remainder[0]);
                                     remainder[0] -= (double) whole;
-                                    long second = plan.startSecond() + step * plan.stepSeconds();
-                                    add(plan, second, bin, whole);
+                                    long second = spec.startSecond() + step * spec.stepSeconds();
+                                    add(spec, second, bin, whole);
                                 }));
     }
 
     /**
-     * Returns whether this tally has any count within the time range of {@code plan}. {@code own}
+     * Returns whether this tally has any count within the time range of {@code spec}. {@code own}
      * gives the start and the length of this tally's time steps.
      */
-    boolean isIn(CountSpec own, CountSpec plan) {
-        if (plan.covers(firstSecond) || plan.covers(lastSecond)) {
+    boolean isIn(CountSpec own, CountSpec spec) {
+        if (spec.covers(firstSecond) || spec.covers(lastSecond)) {
             return true;
         }
         boolean[] found = {false};
         cells.forEach(
                 (step, _, _) ->
-                        found[0] |= plan.covers(own.startSecond() + step * own.stepSeconds()));
+                        found[0] |= spec.covers(own.startSecond() + step * own.stepSeconds()));
         return found[0];
     }
 

@@ -31,7 +31,7 @@ public record CountSpec(
     }
 
     /**
-     * Returns the plan for the counts that are precomputed for each block. It counts traces,
+     * Returns the spec for the counts that are precomputed for each block. It counts traces,
      * requests, errors and spans in steps of one second, without a limit on the time range.
      */
     public static CountSpec ofAllTimes() {
@@ -39,7 +39,7 @@ public record CountSpec(
     }
 
     /**
-     * Returns a plan with the same time range and steps that counts other things, such as errors
+     * Returns a spec with the same time range and steps that counts other things, such as errors
      * instead of requests.
      */
     public CountSpec of(CountKey.Kind... others) {
@@ -51,7 +51,7 @@ public record CountSpec(
         return Math.max(1, Math.ceilDiv(endSecond - startSecond, stepSeconds));
     }
 
-    /** Returns whether this plan counts things of the given kind, such as requests or errors. */
+    /** Returns whether this spec counts things of the given kind, such as requests or errors. */
     public boolean counts(CountKey.Kind kind) {
         return kinds.contains(kind);
     }

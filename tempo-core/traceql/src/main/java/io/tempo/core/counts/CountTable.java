@@ -41,30 +41,30 @@ public final class CountTable {
     private final Map<CountKey, CountHistogram> tallies = new LinkedHashMap<>();
     private final Multiset<CountKey.Kind> kinds = HashMultiset.create();
     private final Multiset<CountKey> messages = HashMultiset.create();
-    private final CountSpec plan;
+    private final CountSpec spec;
     private final int maxStrata;
 
     /** Creates an empty table. */
-    public CountTable(CountSpec plan) {
-        this(plan, Long.MAX_VALUE);
+    public CountTable(CountSpec spec) {
+        this(spec, Long.MAX_VALUE);
     }
 
     /**
      * Creates an empty table that keeps fewer groups apart if they might exceed {@code maxBytes}.
      */
-    public CountTable(CountSpec plan, long maxBytes) {
-        this.plan = plan;
+    public CountTable(CountSpec spec, long maxBytes) {
+        this.spec = spec;
         long named =
                 Stream.of(CountKey.Kind.ERROR, CountKey.Kind.ENTRY, CountKey.Kind.INNER)
-                        .filter(plan::counts)
+                        .filter(spec::counts)
                         .count();
-        long each = STRATUM_BYTES + STEP_BYTES * plan.steps();
+        long each = STRATUM_BYTES + STEP_BYTES * spec.steps();
         maxStrata = Math.clamp(maxBytes / Math.max(1, named * each), MIN_STRATA, MAX_STRATA);
     }
 
     /** Returns what this table counts, in which time range and in which steps. */
-    public CountSpec plan() {
-        return plan;
+    public CountSpec spec() {
+        return spec;
     }
 
     /** Returns the counts of each group of traces, requests, errors or spans. No group is empty. */
@@ -86,7 +86,7 @@ public final class CountTable {
 
     /** Returns the number of traces in each step, scaled up for traces that were not read. */
     public double[] tracesBySteps() {
-        double[] all = new double[(int) plan.steps()];
+        double[] all = new double[(int) spec.steps()];
         of(CountKey.Kind.TRACE)
                 .forEach(
                         (stratum, tally) ->
@@ -107,8 +107,8 @@ public final class CountTable {
     public void add(CountTable other) {
         other.tallies.forEach(
                 (stratum, tally) -> {
-                    if (plan.counts(stratum.kind()) && tally.isIn(other.plan, plan)) {
-                        tally(stratum).add(tally, other.plan, plan);
+                    if (spec.counts(stratum.kind()) && tally.isIn(other.spec, spec)) {
+                        tally(stratum).add(tally, other.spec, spec);
                     }
                 });
     }
@@ -120,8 +120,8 @@ public final class CountTable {
     public void add(CountTable other, long fromSecond, long toSecond) {
         other.tallies.forEach(
                 (stratum, tally) -> {
-                    if (plan.counts(stratum.kind())) {
-                        tally.addTo(() -> tally(stratum), plan, other.plan, fromSecond, toSecond);
+                    if (spec.counts(stratum.kind())) {
+                        tally.addTo(() -> tally(stratum), spec, other.spec, fromSecond, toSecond);
                     }
                 });
     }
@@ -132,7 +132,7 @@ public final class CountTable {
             add(sample);
             return;
         }
-        sample.tallies.forEach((stratum, tally) -> tally(stratum).add(tally, plan, expansion));
+        sample.tallies.forEach((stratum, tally) -> tally(stratum).add(tally, spec, expansion));
     }
 
     /**
@@ -174,7 +174,7 @@ public final class CountTable {
 
     /** Serializes this table with its {@link CountSpec}, for storing or sending it. */
     public byte[] toBytes() {
-        return CountTableCodec.encode(plan, tallies);
+        return CountTableCodec.encode(spec, tallies);
     }
 
     /**
@@ -184,10 +184,10 @@ public final class CountTable {
      */
     public static CountTable fromBytes(ByteBuffer bytes) throws IOException {
         CodedInputStream in = CodedInputStream.newInstance(bytes);
-        CountTable countTable = new CountTable(CountTableCodec.readPlan(in));
+        CountTable countTable = new CountTable(CountTableCodec.readSpec(in));
         while (!in.isAtEnd()) {
             CountKey stratum = CountTableCodec.readStratum(in);
-            countTable.tallies.put(stratum, CountHistogram.read(in, countTable.plan.steps()));
+            countTable.tallies.put(stratum, CountHistogram.read(in, countTable.spec.steps()));
             countTable.kinds.add(stratum.kind());
         }
         return countTable;

@@ -19,11 +19,11 @@ final class CountTableCodec {
 
     private CountTableCodec() {}
 
-    static byte[] encode(CountSpec plan, Map<CountKey, CountHistogram> tallies) {
+    static byte[] encode(CountSpec spec, Map<CountKey, CountHistogram> tallies) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         try {
-            write(plan, out);
+            write(spec, out);
             for (Map.Entry<CountKey, CountHistogram> one : tallies.entrySet()) {
                 write(one.getKey(), out);
                 one.getValue().write(out);
@@ -35,17 +35,17 @@ final class CountTableCodec {
         return bytes.toByteArray();
     }
 
-    private static void write(CountSpec plan, CodedOutputStream out) throws IOException {
-        out.writeUInt64NoTag(plan.startSecond());
-        out.writeUInt64NoTag(plan.endSecond());
-        out.writeUInt64NoTag(plan.stepSeconds());
-        out.writeUInt32NoTag(plan.kinds().size());
-        for (CountKey.Kind kind : plan.kinds()) {
+    private static void write(CountSpec spec, CodedOutputStream out) throws IOException {
+        out.writeUInt64NoTag(spec.startSecond());
+        out.writeUInt64NoTag(spec.endSecond());
+        out.writeUInt64NoTag(spec.stepSeconds());
+        out.writeUInt32NoTag(spec.kinds().size());
+        for (CountKey.Kind kind : spec.kinds()) {
             out.writeUInt32NoTag(kind.ordinal());
         }
     }
 
-    static CountSpec readPlan(CodedInputStream in) throws IOException {
+    static CountSpec readSpec(CodedInputStream in) throws IOException {
         long start = in.readUInt64();
         long end = in.readUInt64();
         long step = in.readUInt64();

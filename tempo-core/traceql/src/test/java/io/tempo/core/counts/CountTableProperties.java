@@ -18,11 +18,11 @@ import java.util.Random;
 /** The bytes of a count table, and the sum of several tables. */
 class CountTableProperties {
 
-    private static final CountSpec PLAN = CountSpec.ofAllTimes();
+    private static final CountSpec SPEC = CountSpec.ofAllTimes();
 
     /** So many requests with random outcomes, times and durations. */
     private static CountTable countTable(Random random, int requests) {
-        CountTable countTable = new CountTable(PLAN);
+        CountTable countTable = new CountTable(SPEC);
         for (int i = 0; i < requests; i++) {
             Outcome outcome = Outcome.values()[random.nextInt(Outcome.values().length)];
             countTable
@@ -33,7 +33,7 @@ class CountTableProperties {
                                     random.nextInt(4),
                                     1 << random.nextInt(3)))
                     .add(
-                            PLAN,
+                            SPEC,
                             1000 + random.nextInt(100),
                             CountCells.binOf(random.nextInt(1 << 30)),
                             1);
@@ -64,7 +64,7 @@ class CountTableProperties {
 
         CountTable read = CountTable.fromBytes(ByteBuffer.wrap(bytes));
 
-        assertThat(read.plan()).isEqualTo(PLAN);
+        assertThat(read.spec()).isEqualTo(SPEC);
         assertThat(content(read)).isEqualTo(content(written));
         assertThat(read.toBytes()).hasSameSizeAs(bytes);
     }
@@ -72,7 +72,7 @@ class CountTableProperties {
     @Property(tries = 50)
     void theCountsOfPlacesAddUp(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
-        CountTable sum = new CountTable(PLAN);
+        CountTable sum = new CountTable(SPEC);
         int traces = 0;
         for (int place = random.nextInt(5); place >= 0; place--) {
             int more = 1 + random.nextInt(200);

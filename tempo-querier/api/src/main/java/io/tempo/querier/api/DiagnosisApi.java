@@ -75,34 +75,32 @@ final class DiagnosisApi {
 
     SamplingReport sampling(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
-        DiagnosisFilter selection = selection(parameters, caller);
-        return answer(
-                parameters, caller, selection, session -> SamplingReport.of(session, selection));
+        DiagnosisFilter filter = filterOf(parameters, caller);
+        return answer(parameters, caller, filter, session -> SamplingReport.of(session, filter));
     }
 
     RequestReport requests(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
-        DiagnosisFilter selection = selection(parameters, caller);
-        long step = stepSeconds(parameters, selection);
-        return answer(
-                parameters, caller, selection, session -> Requests.count(session, selection, step));
+        DiagnosisFilter filter = filterOf(parameters, caller);
+        long step = stepSeconds(parameters, filter);
+        return answer(parameters, caller, filter, session -> Requests.count(session, filter, step));
     }
 
     IncidentReport incidents(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
-        DiagnosisFilter selection = selection(parameters, caller);
+        DiagnosisFilter filter = filterOf(parameters, caller);
         Set<Incidents.Detail> details = details(parameters);
         boolean isQuick = parameters.bool("quick", false);
         // Incidents have steps of their own, but a client should still learn of an invalid one.
-        stepSeconds(parameters, selection);
+        stepSeconds(parameters, filter);
         return answer(
                 parameters,
                 caller,
-                selection,
+                filter,
                 session ->
                         isQuick
-                                ? Incidents.findQuickly(session, selection, details)
-                                : Incidents.find(session, selection, details));
+                                ? Incidents.findQuickly(session, filter, details)
+                                : Incidents.find(session, filter, details));
     }
 
     /** A report with the one incident that has an id. */
@@ -118,8 +116,8 @@ final class DiagnosisApi {
                                                         + Parameters.quoted(text)
                                                         + ": expected one such as"
                                                         + " 20260314-090700-3fa9c1"));
-        DiagnosisFilter selection =
-                selection(Parameters.NONE.with("q", parameters.params().get("q")), caller);
+        DiagnosisFilter filter =
+                filterOf(Parameters.NONE.with("q", parameters.params().get("q")), caller);
         Set<Incidents.Detail> details = details(parameters);
         if (parameters.bool("chart", false)) {
             details.add(Incidents.Detail.CHART);
@@ -128,8 +126,8 @@ final class DiagnosisApi {
                 answer(
                         parameters,
                         caller,
-                        selection,
-                        session -> Incidents.withId(session, selection.query(), id, details));
+                        filter,
+                        session -> Incidents.withId(session, filter.query(), id, details));
         if (report.incidents().isEmpty()) {
             throw new ApiException(
                     HttpStatus.NOT_FOUND,
@@ -154,25 +152,22 @@ final class DiagnosisApi {
 
     ErrorReport errors(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
-        DiagnosisFilter selection = selection(parameters, caller);
-        long step = stepSeconds(parameters, selection);
+        DiagnosisFilter filter = filterOf(parameters, caller);
+        long step = stepSeconds(parameters, filter);
         return answer(
-                parameters,
-                caller,
-                selection,
-                session -> ErrorGroups.report(session, selection, step));
+                parameters, caller, filter, session -> ErrorGroups.report(session, filter, step));
     }
 
     ErrorImpact impact(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         String group = parameters.text("group").orElse("");
-        DiagnosisFilter selection = selection(parameters, caller);
-        long step = stepSeconds(parameters, selection);
+        DiagnosisFilter filter = filterOf(parameters, caller);
+        long step = stepSeconds(parameters, filter);
         return answer(
                         parameters,
                         caller,
-                        selection,
-                        session -> ErrorGroups.impact(session, selection, step, group))
+                        filter,
+                        session -> ErrorGroups.impact(session, filter, step, group))
                 .orElseThrow(
                         () ->
                                 new ApiException(
@@ -185,7 +180,7 @@ final class DiagnosisApi {
 
     ChangeReport changes(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
-        DiagnosisFilter current = selection(parameters, caller);
+        DiagnosisFilter current = filterOf(parameters, caller);
         DiagnosisFilter baseline = baseline(parameters, current, caller);
         boolean withAttributes = parameters.bool("attributes", true);
         boolean withValues = parameters.bool("values", false);
@@ -204,7 +199,7 @@ final class DiagnosisApi {
 
     AttributePlan.Report changedAttributes(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
-        DiagnosisFilter current = selection(parameters, caller);
+        DiagnosisFilter current = filterOf(parameters, caller);
         DiagnosisFilter baseline = baseline(parameters, current, caller);
         AttributePlan plan;
         try {
@@ -221,7 +216,7 @@ final class DiagnosisApi {
     ServiceMap map(Parameters parameters, Caller caller) throws ApiException, InterruptedException {
         boolean calls = parameters.bool("calls", true);
         boolean links = parameters.bool("links", true);
-        DiagnosisFilter traces = mapSelection(parameters, caller);
+        DiagnosisFilter traces = mapFilterOf(parameters, caller);
         return answer(
                 parameters,
                 caller,
@@ -239,7 +234,7 @@ final class DiagnosisApi {
     }
 
     /** Read and limited as a metrics query, but in whole seconds, as on the other UI pages. */
-    private DiagnosisFilter mapSelection(Parameters parameters, Caller caller) throws ApiException {
+    private DiagnosisFilter mapFilterOf(Parameters parameters, Caller caller) throws ApiException {
         MetricsParameters parsed =
                 api.metrics(parameters.with("q", parameters.text("q").orElse("{ }")), true, caller);
         return DiagnosisFilter.of(
@@ -256,19 +251,17 @@ final class DiagnosisApi {
 
     /** Makes an answer within the time limit of a search. */
     private <T> T answer(
-            Parameters parameters, Caller caller, DiagnosisFilter selection, Answering<T> answering)
+            Parameters parameters, Caller caller, DiagnosisFilter filter, Answering<T> answering)
             throws ApiException, InterruptedException {
         boolean shared = parameters.bool("shared", false);
         Optional<QueryReport> report =
                 reports.map(
-                        _ ->
-                                new QueryReport(
-                                        selection.nanos().min(), selection.nanos().max(), false));
+                        _ -> new QueryReport(filter.nanos().min(), filter.nanos().max(), false));
         QueryContext context =
                 api.query(
                         caller,
                         Operation.SEARCH,
-                        selection.query(),
+                        filter.query(),
                         report.isPresent() ? report.get() : Explanation.NONE);
         Instant now = api.clock().instant();
         T answer =
@@ -284,13 +277,13 @@ final class DiagnosisApi {
                         reports.orElseThrow()
                                 .accept(
                                         ended.toJson(
-                                                QueryOutline.of(TraceQl.parse(selection.query())),
+                                                QueryOutline.of(TraceQl.parse(filter.query())),
                                                 List.of())));
         return answer;
     }
 
     /** Query and time range are read and limited as those of a search. */
-    private DiagnosisFilter selection(Parameters parameters, Caller caller) throws ApiException {
+    private DiagnosisFilter filterOf(Parameters parameters, Caller caller) throws ApiException {
         SearchParameters parsed =
                 api.search(parameters.timeRange().with("q", parameters.params().get("q")), caller);
         return DiagnosisFilter.of(
@@ -327,15 +320,15 @@ final class DiagnosisApi {
     private DiagnosisFilter part(String names, Parameters parameters, Caller caller)
             throws ApiException {
         try {
-            return selection(parameters, caller);
+            return filterOf(parameters, caller);
         } catch (ApiException | TraceQlException e) {
             throw ApiException.badRequest("invalid " + names + ": " + e.getMessage());
         }
     }
 
-    private static long stepSeconds(Parameters parameters, DiagnosisFilter selection)
+    private static long stepSeconds(Parameters parameters, DiagnosisFilter filter)
             throws ApiException {
-        long range = Math.max(1, selection.endSeconds() - selection.startSeconds());
+        long range = Math.max(1, filter.endSeconds() - filter.startSeconds());
         boolean isNumber = parameters.text("step").orElse("").chars().allMatch(Character::isDigit);
         long step =
                 isNumber

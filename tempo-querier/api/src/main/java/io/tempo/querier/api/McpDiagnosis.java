@@ -114,7 +114,7 @@ final class McpDiagnosis {
 
     private Tool.Content incidents(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
-        Parameters parameters = selection(arguments);
+        Parameters parameters = filterOf(arguments);
         ObjectNode answer =
                 JsonTrees.of(
                         arguments.containsKey(INCIDENT)
@@ -137,10 +137,10 @@ final class McpDiagnosis {
     }
 
     /** The times for which an incident is compared with its baseline. */
-    private Parameters comparing(String id, Parameters selection, Caller caller)
+    private Parameters comparing(String id, Parameters filter, Caller caller)
             throws ApiException, InterruptedException {
         IncidentReport.Comparison times =
-                api.incident(selection.with("id", id).with("attributes", false), caller)
+                api.incident(filter.with("id", id).with("attributes", false), caller)
                         .incidents()
                         .getFirst()
                         .compared();
@@ -150,8 +150,7 @@ final class McpDiagnosis {
                             + id
                             + " has no time before it to compare with: use get-errors");
         }
-        return selection
-                .with("start", times.start())
+        return filter.with("start", times.start())
                 .with("end", times.end())
                 .with("baselineStart", times.baselineStart())
                 .with("baselineEnd", times.baselineEnd());
@@ -159,11 +158,10 @@ final class McpDiagnosis {
 
     private Tool.Content errors(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
-        Parameters selection = selection(arguments);
-        long seconds =
-                selection.params().getLong("end", 0) - selection.params().getLong("start", 0);
+        Parameters filter = filterOf(arguments);
+        long seconds = filter.params().getLong("end", 0) - filter.params().getLong("start", 0);
         Parameters parameters =
-                selection.with("step", Math.max(1, Math.ceilDiv(seconds, McpForm.STEPS)));
+                filter.with("step", Math.max(1, Math.ceilDiv(seconds, McpForm.STEPS)));
         String group = arguments.get("group_id");
         ObjectNode answer =
                 JsonTrees.of(
@@ -185,7 +183,7 @@ final class McpDiagnosis {
     private Tool.Content changes(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
         Parameters parameters =
-                selection(arguments).with("baselineQ", arguments.get("baseline_query"));
+                filterOf(arguments).with("baselineQ", arguments.get("baseline_query"));
         if (arguments.containsKey(INCIDENT)) {
             parameters = comparing(arguments.get(INCIDENT), parameters, caller);
         } else if (arguments.containsKey("baseline_start")) {
@@ -212,7 +210,7 @@ final class McpDiagnosis {
 
     private Tool.Content map(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException {
-        ServiceMap map = api.map(selection(arguments), caller);
+        ServiceMap map = api.map(filterOf(arguments), caller);
         // A list that is too long keeps its first entries.
         List<ServiceMap.Node> failingFirst =
                 map.nodes().stream()
@@ -225,7 +223,7 @@ final class McpDiagnosis {
     }
 
     /** The {@link #QUERY} and the time range of a tool as parameters of the HTTP API. */
-    private Parameters selection(Map<String, String> arguments) throws ApiException {
+    private Parameters filterOf(Map<String, String> arguments) throws ApiException {
         return McpRange.of(arguments, clock.instant())
                 .inSeconds()
                 .with("q", arguments.get("query"));

@@ -212,10 +212,10 @@ public record DiagnosisFilter(String query, long startSeconds, long endSeconds) 
     }
 
     /**
-     * Returns a plan to count traces, requests, errors or spans in this time range, in steps of
-     * {@code stepSeconds}.
+     * Returns the spec for counting traces, requests, errors or spans in this time range, in steps
+     * of {@code stepSeconds}.
      */
-    public CountSpec plan(long stepSeconds, CountKey.Kind... kinds) {
+    public CountSpec countSpec(long stepSeconds, CountKey.Kind... kinds) {
         return new CountSpec(startSeconds, endSeconds, stepSeconds, Set.of(kinds));
     }
 

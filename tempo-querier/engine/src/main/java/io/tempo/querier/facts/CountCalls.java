@@ -35,7 +35,7 @@ public record CountCalls(CountSpans ofSources) implements JoinQuery<CountCalls.R
             @Override
             Result finish(FragmentJoin join) {
                 sums.calls.addLinks(
-                        join, ofSources.spec(), _ -> ofSources.choice().weightOfSplit());
+                        join, ofSources.spec(), _ -> ofSources.selectedTraces().weightOfSplit());
                 return sums;
             }
         };

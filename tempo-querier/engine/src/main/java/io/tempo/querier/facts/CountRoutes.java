@@ -20,29 +20,30 @@ import java.util.List;
  *
  * @param stepSeconds a multiple of {@code RouteSeries.STEP_SECONDS}
  */
-public record CountRoutes(SelectedTraces choice, int stepSeconds) implements FactQuery {
+public record CountRoutes(SelectedTraces selectedTraces, int stepSeconds) implements FactQuery {
 
     @Override
     public ReadWindow window() {
-        return choice.window();
+        return selectedTraces.window();
     }
 
     @Override
     public void answer(FactSource source, FactResult.Builder answer) throws IOException {
         SeriesList routes = answer.routes(stepSeconds);
-        if (choice.filter().isEmpty()) {
+        if (selectedTraces.filter().isEmpty()) {
             source.addRoutes(routes);
             return;
         }
-        SelectedTraces.Rows rows = choice.select(source);
-        if (choice.splitWeight() == 1) {
+        SelectedTraces.Rows rows = selectedTraces.select(source);
+        if (selectedTraces.splitWeight() == 1) {
             // Two passes would decompress every chunk twice.
             rows.whole().or(rows.fragments());
             rows.fragments().clear();
         }
         for (BitSet some : List.of(rows.whole(), rows.fragments())) {
             if (!some.isEmpty()) {
-                double weight = some.intersects(rows.fragments()) ? choice.splitWeight() : 1;
+                double weight =
+                        some.intersects(rows.fragments()) ? selectedTraces.splitWeight() : 1;
                 count(source, rows.traces(), some, weight / window().share(), routes);
             }
         }

@@ -26,7 +26,7 @@ import java.util.EnumSet;
  *     SharedIdCalls} and {@link io.tempo.querier.facts.join.JoinedCalls}
  */
 public record CountSpans(
-        SelectedTraces choice,
+        SelectedTraces selectedTraces,
         CountSpec spec,
         boolean withCalls,
         KeyBloomFilter parents,
@@ -34,16 +34,16 @@ public record CountSpans(
         implements FactQuery {
     @Override
     public ReadWindow window() {
-        return choice.window();
+        return selectedTraces.window();
     }
 
     @Override
     public void answer(FactSource source, FactResult.Builder answer) throws IOException {
-        SelectedTraces.Rows rows = choice.select(source);
+        SelectedTraces.Rows rows = selectedTraces.select(source);
         double weight = 1 / window().share();
         boolean withBoundarySpans = withCalls && !parents.isEmpty();
         // Two passes decompress every chunk twice. But span ids are read only for split traces.
-        if (choice.splitWeight() == 1 && !withBoundarySpans) {
+        if (selectedTraces.splitWeight() == 1 && !withBoundarySpans) {
             rows.whole().or(rows.fragments());
             rows.fragments().clear();
         }
@@ -52,7 +52,7 @@ public record CountSpans(
                 source,
                 rows.traces(),
                 rows.fragments(),
-                weight * choice.splitWeight(),
+                weight * selectedTraces.splitWeight(),
                 withBoundarySpans,
                 answer);
     }

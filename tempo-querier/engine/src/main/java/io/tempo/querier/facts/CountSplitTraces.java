@@ -14,7 +14,7 @@ import io.tempo.querier.facts.scan.SelectedTraces;
  */
 public record CountSplitTraces(
         ReadFragments ofSources,
-        SelectedTraces choice,
+        SelectedTraces selectedTraces,
         HashIndex skipped,
         CountSpec spec,
         boolean withErrorDetails)
@@ -26,9 +26,11 @@ public record CountSplitTraces(
             @Override
             TraceCounts finish(FragmentJoin join) {
                 TraceCounts counts = new TraceCounts(spec, FactResult.MAX_COUNT_BYTES);
-                TraceCounts.JoinedCounter counter = counts.counter(choice, withErrorDetails);
+                TraceCounts.JoinedCounter counter =
+                        counts.counter(selectedTraces, withErrorDetails);
                 for (int trace = 0; trace < join.size(); trace++) {
-                    if (choice.selects(join.key(trace)) && skipped.find(join.key(trace)) < 0) {
+                    if (selectedTraces.selects(join.key(trace))
+                            && skipped.find(join.key(trace)) < 0) {
                         counter.add(JoinedTrace.of(join.fragments(trace)));
                     }
                 }

@@ -20,8 +20,8 @@ import java.util.List;
  * {@code tests} match the spans that it sees. The query-frontend combines these reports, and
  * decides whether the whole trace passes.
  *
- * @param choice the traces to count. Its list of matching traces in several blocks is still empty,
- *     since this query helps to find them
+ * @param selectedTraces the traces to count. Its list of matching traces in several blocks is still
+ *     empty, since this query helps to find them
  * @param tests TraceQL searches, which are the filter and simpler conditions that follow from it;
  *     at most 30
  * @param withIds whether the result list includes the trace ids
@@ -29,7 +29,7 @@ import java.util.List;
  *     takes most of the time if there are many errors
  */
 public record CountTraces(
-        SelectedTraces choice,
+        SelectedTraces selectedTraces,
         CountSpec spec,
         List<String> tests,
         boolean withIds,
@@ -51,12 +51,12 @@ public record CountTraces(
 
     @Override
     public ReadWindow window() {
-        return choice.window();
+        return selectedTraces.window();
     }
 
     @Override
     public void answer(FactSource source, FactResult.Builder answer) throws IOException {
-        SelectedTraces.Rows rows = choice.divide(source);
+        SelectedTraces.Rows rows = selectedTraces.divide(source);
         TraceCounter counter =
                 new TraceCounter(
                         answer.countTable(spec), answer.errors, answer.strata, withErrorDetails);

@@ -104,7 +104,7 @@ public final class ErrorCounts {
     }
 
     /**
-     * Counts the errors of a trace that lie in the plan's time range. The trace counts once for
+     * Counts the errors of a trace that lie in the spec's time range. The trace counts once for
      * each distinct error, and stands for {@code stored} stored traces.
      *
      * @param withDetails whether to collect the values and examples of each error, and {@link
@@ -164,7 +164,7 @@ public final class ErrorCounts {
         }
     }
 
-    /** Counts a trace only in the totals, if one of its errors lies in the plan's time range. */
+    /** Counts a trace only in the totals, if one of its errors lies in the spec's time range. */
     void addToTotals(CountedTrace trace, List<ErrorFact> errors, double stored, CountSpec spec) {
         for (ErrorFact error : errors) {
             if (spec.covers(error.second())) {

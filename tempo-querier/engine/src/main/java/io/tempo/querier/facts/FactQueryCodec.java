@@ -40,14 +40,14 @@ public final class FactQueryCodec {
                     message.getSumStoredCountsBuilder().setPlan(message(sum.spec()));
             case CountRoutes count ->
                     message.getCountRoutesBuilder()
-                            .setSelection(message(count.choice()))
+                            .setSelection(message(count.selectedTraces()))
                             .setStepSeconds(count.stepSeconds());
             case ListSlowRequests list -> message.setListSlowRequests(message(list));
             case CountTraces count -> message.setCountTraces(message(count));
             case CountSpans count -> message.setCountSpans(message(count));
             case SampleCallTrees sample ->
                     message.getSampleCallTreesBuilder()
-                            .setSelection(message(sample.choice()))
+                            .setSelection(message(sample.selectedTraces()))
                             .addAllRates(message(sample.rates().byStratum()))
                             .addAllSplit(message(sample.split()));
             case ListMatchingTraces list -> message.setListMatchingTraces(message(list));
@@ -71,17 +71,17 @@ public final class FactQueryCodec {
             case LIST_ORPHANS -> query(message.getListOrphans());
             case READ_FRAGMENTS -> query(message.getReadFragments());
             case SUM_STORED_COUNTS ->
-                    new SumStoredCounts(plan(message.getSumStoredCounts().getPlan()));
+                    new SumStoredCounts(spec(message.getSumStoredCounts().getPlan()));
             case COUNT_ROUTES ->
                     new CountRoutes(
-                            selection(message.getCountRoutes().getSelection()),
+                            selectedTraces(message.getCountRoutes().getSelection()),
                             message.getCountRoutes().getStepSeconds());
             case LIST_SLOW_REQUESTS -> query(message.getListSlowRequests());
             case COUNT_TRACES -> query(message.getCountTraces());
             case COUNT_SPANS -> query(message.getCountSpans());
             case SAMPLE_CALL_TREES ->
                     new SampleCallTrees(
-                            selection(message.getSampleCallTrees().getSelection()),
+                            selectedTraces(message.getSampleCallTrees().getSelection()),
                             rates(message.getSampleCallTrees().getRatesList()),
                             keys(message.getSampleCallTrees().getSplitList()));
             case LIST_MATCHING_TRACES -> query(message.getListMatchingTraces());
@@ -114,7 +114,7 @@ public final class FactQueryCodec {
     private static RowsMessages.ListSlowRequestsQuery message(ListSlowRequests list) {
         var message =
                 RowsMessages.ListSlowRequestsQuery.newBuilder()
-                        .setSelection(message(list.choice()));
+                        .setSelection(message(list.selectedTraces()));
         list.slowBuckets()
                 .forEach(
                         (series, bucket) -> {
@@ -129,7 +129,7 @@ public final class FactQueryCodec {
 
     private static RowsMessages.CountTracesQuery message(CountTraces count) {
         return RowsMessages.CountTracesQuery.newBuilder()
-                .setSelection(message(count.choice()))
+                .setSelection(message(count.selectedTraces()))
                 .setPlan(message(count.spec()))
                 .addAllTests(count.tests())
                 .setWithIds(count.withIds())
@@ -142,7 +142,7 @@ public final class FactQueryCodec {
         if (!count.withSharedIds().isEmpty()) {
             message.setWithSharedIds(count.withSharedIds().toMessage());
         }
-        return message.setSelection(message(count.choice()))
+        return message.setSelection(message(count.selectedTraces()))
                 .setPlan(message(count.spec()))
                 .setWithCalls(count.withCalls())
                 .setParents(count.parents().toMessage())
@@ -151,7 +151,7 @@ public final class FactQueryCodec {
 
     private static RowsMessages.ListMatchingTracesQuery message(ListMatchingTraces list) {
         return RowsMessages.ListMatchingTracesQuery.newBuilder()
-                .setSelection(message(list.choice()))
+                .setSelection(message(list.selectedTraces()))
                 .setTest(RowsMessages.ListMatchingTracesQuery.Test.valueOf(list.test().name()))
                 .addAllWanted(message(list.wanted()))
                 .addAllExcluded(message(list.excluded()))
@@ -169,17 +169,17 @@ public final class FactQueryCodec {
                 .build();
     }
 
-    static RowsMessages.Selection message(SelectedTraces choice) {
+    static RowsMessages.Selection message(SelectedTraces selectedTraces) {
         return RowsMessages.Selection.newBuilder()
-                .setExtent(message(choice.window()))
-                .setFilter(choice.filter())
-                .setSplit(choice.split().toMessage())
-                .addAllSelected(message(choice.selected()))
-                .setSplitWeight(choice.splitWeight())
+                .setExtent(message(selectedTraces.window()))
+                .setFilter(selectedTraces.filter())
+                .setSplit(selectedTraces.split().toMessage())
+                .addAllSelected(message(selectedTraces.selected()))
+                .setSplitWeight(selectedTraces.splitWeight())
                 .build();
     }
 
-    /** Returns the message of a plan. */
+    /** Returns the message of a spec. */
     public static RowsMessages.Plan message(CountSpec spec) {
         return RowsMessages.Plan.newBuilder()
                 .setStartSecond(spec.startSecond())
@@ -224,13 +224,13 @@ public final class FactQueryCodec {
                     SeriesKey.read(new PageInput(slow.getSeries().asReadOnlyByteBuffer())),
                     index(slow.getBucket(), RouteSeries.BUCKETS + 1, "duration bucket"));
         }
-        return new ListSlowRequests(selection(message.getSelection()), buckets);
+        return new ListSlowRequests(selectedTraces(message.getSelection()), buckets);
     }
 
     private static CountTraces query(RowsMessages.CountTracesQuery message) throws IOException {
         return new CountTraces(
-                selection(message.getSelection()),
-                plan(message.getPlan()),
+                selectedTraces(message.getSelection()),
+                spec(message.getPlan()),
                 List.copyOf(message.getTestsList()),
                 message.getWithIds(),
                 message.getWithErrorDetails());
@@ -238,8 +238,8 @@ public final class FactQueryCodec {
 
     static CountSpans query(RowsMessages.CountSpansQuery message) throws IOException {
         return new CountSpans(
-                selection(message.getSelection()),
-                plan(message.getPlan()),
+                selectedTraces(message.getSelection()),
+                spec(message.getPlan()),
                 message.getWithCalls(),
                 KeyBloomFilter.of(message.getParents()),
                 KeyBloomFilter.of(message.getWithSharedIds()));
@@ -251,7 +251,7 @@ public final class FactQueryCodec {
             throw new IOException("test " + message.getTestValue() + " is unknown to this version");
         }
         return new ListMatchingTraces(
-                selection(message.getSelection()),
+                selectedTraces(message.getSelection()),
                 ListMatchingTraces.Test.valueOf(message.getTest().name()),
                 keys(message.getWantedList()),
                 keys(message.getExcludedList()),
@@ -267,7 +267,7 @@ public final class FactQueryCodec {
                 message.getOnlyErrors());
     }
 
-    static SelectedTraces selection(RowsMessages.Selection message) {
+    static SelectedTraces selectedTraces(RowsMessages.Selection message) {
         return new SelectedTraces(
                 window(message.getExtent()),
                 message.getFilter(),
@@ -277,11 +277,11 @@ public final class FactQueryCodec {
     }
 
     /**
-     * Returns the plan of a message.
+     * Returns the spec of a message.
      *
      * @throws IOException if it is invalid
      */
-    public static CountSpec plan(RowsMessages.Plan message) throws IOException {
+    public static CountSpec spec(RowsMessages.Plan message) throws IOException {
         CountKey.Kind[] known = CountKey.Kind.values();
         Set<CountKey.Kind> kinds = EnumSet.noneOf(CountKey.Kind.class);
         for (int kind : message.getKindsList()) {

@@ -12,9 +12,9 @@ import io.tempo.core.index.facts.TraceFacts;
  * The result of one job of a {@link FactQuery}. Each kind of query fills some of the fields and
  * leaves the others empty. Callers must not modify the fields.
  *
- * @param fragments a summary of each returned trace, which covers only the spans that this job has
+ * @param fragments the facts of each returned trace, which cover only the spans that this job has
  *     read
- * @param spans a summary of each span of these traces, in the same order as the traces
+ * @param spans the facts of each span of these traces, in the same order as the traces
  * @param list a table of numbers whose columns the query defines
  */
 public record FactResult(
@@ -80,9 +80,9 @@ public record FactResult(
             return routes;
         }
 
-        /** Returns the table to which counts are added. Every call must pass the same plan. */
+        /** Returns the table to which counts are added. Every call must pass the same spec. */
         CountTable countTable(CountSpec spec) {
-            countTable = countTable.plan().equals(spec) ? countTable : new CountTable(spec);
+            countTable = countTable.spec().equals(spec) ? countTable : new CountTable(spec);
             return countTable;
         }
 

@@ -15,7 +15,7 @@ abstract class FragmentReducer<R> implements JoinQuery.Reducer<R> {
     public long add(int source, long salt, FactResult facts) {
         sources.add(
                 new FragmentJoin.SourceRows(new SourceId.InJob(source), salt, facts.fragments()));
-        // The join takes about as much as the rows.
+        // The join takes about as much as the facts.
         return 2 * facts.fragments().memoryBytes();
     }
 

@@ -24,7 +24,7 @@ public final class JoinCodec {
             case CountSplitTraces count ->
                     message.getCountSplitTracesBuilder()
                             .setOfSources(FactQueryCodec.message(count.ofSources()))
-                            .setSelection(FactQueryCodec.message(count.choice()))
+                            .setSelection(FactQueryCodec.message(count.selectedTraces()))
                             .addAllSkipped(FactQueryCodec.message(count.skipped()))
                             .setPlan(FactQueryCodec.message(count.spec()))
                             .setWithErrorDetails(count.withErrorDetails());
@@ -40,7 +40,7 @@ public final class JoinCodec {
         var message =
                 RowsMessages.SelectSplitTracesQuery.newBuilder()
                         .setOfSources(FactQueryCodec.message(select.ofSources()))
-                        .setSelection(FactQueryCodec.message(select.choice()))
+                        .setSelection(FactQueryCodec.message(select.selectedTraces()))
                         .addAllSkipped(FactQueryCodec.message(select.skipped()))
                         .setLimit(select.limit());
         switch (select.wanted()) {
@@ -77,16 +77,16 @@ public final class JoinCodec {
                 var count = message.getCountSplitTraces();
                 yield new CountSplitTraces(
                         FactQueryCodec.query(count.getOfSources()),
-                        FactQueryCodec.selection(count.getSelection()),
+                        FactQueryCodec.selectedTraces(count.getSelection()),
                         FactQueryCodec.keys(count.getSkippedList()),
-                        FactQueryCodec.plan(count.getPlan()),
+                        FactQueryCodec.spec(count.getPlan()),
                         count.getWithErrorDetails());
             }
             case SELECT_SPLIT_TRACES -> {
                 var select = message.getSelectSplitTraces();
                 yield new SelectSplitTraces(
                         FactQueryCodec.query(select.getOfSources()),
-                        FactQueryCodec.selection(select.getSelection()),
+                        FactQueryCodec.selectedTraces(select.getSelection()),
                         FactQueryCodec.keys(select.getSkippedList()),
                         wanted(select),
                         select.getLimit());
@@ -111,7 +111,7 @@ public final class JoinCodec {
             case SAMPLED ->
                     new SelectSplitTraces.Sampled(
                             FactQueryCodec.rates(message.getSampled().getRatesList()),
-                            FactQueryCodec.plan(message.getSampled().getPlan()),
+                            FactQueryCodec.spec(message.getSampled().getPlan()),
                             message.getSampled().getHaveRandomIds());
             case WANTED_NOT_SET ->
                     throw new IOException("the wanted traces are unknown to this version");

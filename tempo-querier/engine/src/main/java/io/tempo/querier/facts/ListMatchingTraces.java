@@ -33,7 +33,7 @@ import java.util.stream.IntStream;
  * @param limit the most traces to list from each row group
  */
 public record ListMatchingTraces(
-        SelectedTraces choice, Test test, HashIndex wanted, HashIndex excluded, int limit)
+        SelectedTraces selectedTraces, Test test, HashIndex wanted, HashIndex excluded, int limit)
         implements FactQuery {
     /**
      * The column of the result list that holds the trace key, a hash of the trace id and tenant.
@@ -105,12 +105,12 @@ public record ListMatchingTraces(
 
     @Override
     public ReadWindow window() {
-        return choice.window();
+        return selectedTraces.window();
     }
 
     @Override
     public void answer(FactSource source, FactResult.Builder answer) throws IOException {
-        SelectedTraces.Rows rows = choice.select(source);
+        SelectedTraces.Rows rows = selectedTraces.select(source);
         TraceFacts traces = rows.traces();
         BitSet open = rows.whole();
         rows.fragments().stream().filter(row -> window().has(traces, row)).forEach(open::set);

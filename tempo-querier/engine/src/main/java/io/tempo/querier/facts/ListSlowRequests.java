@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  *     duration bucket} that counts as slow. A key covers all versions of its service, and all
  *     sampling weights
  */
-public record ListSlowRequests(SelectedTraces choice, Map<SeriesKey, Integer> slowBuckets)
+public record ListSlowRequests(SelectedTraces selectedTraces, Map<SeriesKey, Integer> slowBuckets)
         implements FactQuery {
 
     /** The column with the Unix second at which the slow request is counted. */
@@ -52,12 +52,12 @@ public record ListSlowRequests(SelectedTraces choice, Map<SeriesKey, Integer> sl
 
     @Override
     public ReadWindow window() {
-        return choice.window();
+        return selectedTraces.window();
     }
 
     @Override
     public void answer(FactSource source, FactResult.Builder answer) throws IOException {
-        SelectedTraces.Rows rows = choice.select(source);
+        SelectedTraces.Rows rows = selectedTraces.select(source);
         rows.whole().or(rows.fragments());
         source.readSpans(rows.whole(), RouteCounter.PAGES, new Lister(rows.traces(), answer));
     }

@@ -157,12 +157,13 @@ public record OrphanSpans(
     /** Returns a query on all sources for the group with these orphans. */
     public FactQuery narrow(FactQuery query) {
         return switch (query) {
-            case CountRoutes count -> new CountRoutes(narrow(count.choice()), count.stepSeconds());
+            case CountRoutes count ->
+                    new CountRoutes(narrow(count.selectedTraces()), count.stepSeconds());
             case ListSlowRequests list ->
-                    new ListSlowRequests(narrow(list.choice()), list.slowBuckets());
+                    new ListSlowRequests(narrow(list.selectedTraces()), list.slowBuckets());
             case CountTraces count ->
                     new CountTraces(
-                            narrow(count.choice()),
+                            narrow(count.selectedTraces()),
                             count.spec(),
                             count.tests(),
                             count.withIds(),
@@ -170,10 +171,12 @@ public record OrphanSpans(
             case CountSpans count -> narrow(count);
             case SampleCallTrees sample ->
                     new SampleCallTrees(
-                            narrow(sample.choice()), sample.rates(), narrow(sample.split()));
+                            narrow(sample.selectedTraces()),
+                            sample.rates(),
+                            narrow(sample.split()));
             case ListMatchingTraces list ->
                     new ListMatchingTraces(
-                            narrow(list.choice()),
+                            narrow(list.selectedTraces()),
                             list.test(),
                             list.wanted(),
                             list.excluded(),
@@ -186,32 +189,35 @@ public record OrphanSpans(
     /** As {@link #narrow(FactQuery)}. */
     public CountSpans narrow(CountSpans count) {
         return new CountSpans(
-                narrow(count.choice()),
+                narrow(count.selectedTraces()),
                 count.spec(),
                 count.withCalls(),
                 count.parents().isEmpty() ? KeyBloomFilter.NONE : parents,
                 count.withSharedIds());
     }
 
-    private SelectedTraces narrow(SelectedTraces choice) {
-        return choice.split().isEmpty()
-                ? choice
+    private SelectedTraces narrow(SelectedTraces selectedTraces) {
+        return selectedTraces.split().isEmpty()
+                ? selectedTraces
                 : new SelectedTraces(
-                        choice.window(),
-                        choice.filter(),
+                        selectedTraces.window(),
+                        selectedTraces.filter(),
                         traces,
-                        narrow(choice.selected()),
-                        choice.splitWeight());
+                        narrow(selectedTraces.selected()),
+                        selectedTraces.splitWeight());
     }
 
-    /** Returns a selection for a join of this group, whose {@link #fragmentsIn} has the filters. */
-    public SelectedTraces selectionOfJoin(SelectedTraces choice) {
+    /**
+     * Returns the selected traces for a join of this group, whose {@link #fragmentsIn} has the
+     * filters.
+     */
+    public SelectedTraces selectionOfJoin(SelectedTraces selectedTraces) {
         return new SelectedTraces(
-                choice.window(),
-                choice.filter(),
+                selectedTraces.window(),
+                selectedTraces.filter(),
                 KeyBloomFilter.NONE,
-                narrow(choice.selected()),
-                choice.splitWeight());
+                narrow(selectedTraces.selected()),
+                selectedTraces.splitWeight());
     }
 
     /** Returns the keys of those traces that may be split in this group. */

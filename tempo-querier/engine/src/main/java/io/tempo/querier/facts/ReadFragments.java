@@ -15,7 +15,7 @@ import java.util.EnumSet;
 
 /**
  * A query that fetches what is needed to put together the traces that may be stored in several
- * blocks. It returns each block's summary of such a trace. If the trace has errors, it also returns
+ * blocks. It returns each block's facts of such a trace. If the trace has errors, it also returns
  * the spans that may have a child in another block, and the consumer spans, because the trace's
  * outcome depends on these.
  *

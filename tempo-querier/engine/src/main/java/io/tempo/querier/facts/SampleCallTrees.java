@@ -18,14 +18,14 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A query that draws a sample of the traces that pass the filter, and fetches a summary of each of
+ * A query that draws a sample of the traces that pass the filter, and fetches the facts of each of
  * their spans, from which call trees are built. If trace ids are random, it takes the traces with
  * the lowest ids, which are neighbours in a block and so are cheap to read.
  *
  * @param split the sampled traces that are stored in several blocks, by the hash of their id and
  *     tenant. The query-frontend has drawn these, since no job sees all of such a trace
  */
-public record SampleCallTrees(SelectedTraces choice, SamplingRates rates, HashIndex split)
+public record SampleCallTrees(SelectedTraces selectedTraces, SamplingRates rates, HashIndex split)
         implements FactQuery {
     /**
      * The column of the result list with the upper half of the trace id. The list has one row for
@@ -43,7 +43,7 @@ public record SampleCallTrees(SelectedTraces choice, SamplingRates rates, HashIn
 
     @Override
     public ReadWindow window() {
-        return choice.window();
+        return selectedTraces.window();
     }
 
     /**
@@ -58,7 +58,7 @@ public record SampleCallTrees(SelectedTraces choice, SamplingRates rates, HashIn
 
     @Override
     public void answer(FactSource source, FactResult.Builder answer) throws IOException {
-        SelectedTraces.Rows rows = choice.divide(source);
+        SelectedTraces.Rows rows = selectedTraces.divide(source);
         TraceFacts traces = rows.traces();
         boolean areRandom = traces.size() >= LEAST_SORTED_ROWS && source.hasRandomIds();
         BitSet drawn = new BitSet();

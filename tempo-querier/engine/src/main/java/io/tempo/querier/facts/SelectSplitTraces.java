@@ -20,7 +20,11 @@ import java.util.List;
  * @param limit the most traces to return
  */
 public record SelectSplitTraces(
-        ReadFragments ofSources, SelectedTraces choice, HashIndex skipped, Wanted wanted, int limit)
+        ReadFragments ofSources,
+        SelectedTraces selectedTraces,
+        HashIndex skipped,
+        Wanted wanted,
+        int limit)
         implements JoinQuery<SelectSplitTraces.Result> {
 
     /** Tells which of the traces that pass the filter are wanted. */
@@ -103,10 +107,12 @@ public record SelectSplitTraces(
                 HashIndex keys = new HashIndex(0);
                 for (int trace = 0; trace < join.size(); trace++) {
                     long key = join.key(trace);
-                    if (choice.selects(key)
+                    if (selectedTraces.selects(key)
                             && skipped.find(key) < 0
                             && wanted.test(
-                                    key, JoinedTrace.of(join.fragments(trace)), choice.window())) {
+                                    key,
+                                    JoinedTrace.of(join.fragments(trace)),
+                                    selectedTraces.window())) {
                         if (keys.size() == limit) {
                             return new Result(fragmentsOf(keys, join), true);
                         }

@@ -52,7 +52,7 @@ final class TraceCounter {
             boolean withErrorDetails) {
         this.withErrorDetails = withErrorDetails;
         this.countTable = countTable;
-        this.spec = countTable.plan();
+        this.spec = countTable.spec();
         this.errors = errors;
         this.strata = strata;
         countsTraces = spec.counts(CountKey.Kind.TRACE);

@@ -79,8 +79,8 @@ public final class TraceCounts implements JoinResult {
 
     /** Adds the result of a {@link CountTraces} job, which has the same steps or single seconds. */
     public void add(FactResult ofWholeTraces) {
-        CountSpec own = countTable.plan();
-        CountSpec counted = ofWholeTraces.countTable().plan();
+        CountSpec own = countTable.spec();
+        CountSpec counted = ofWholeTraces.countTable().spec();
         countTable.add(ofWholeTraces.countTable());
         errors.add(
                 ofWholeTraces.errors(),
@@ -125,26 +125,26 @@ public final class TraceCounts implements JoinResult {
         hasConsumersWithoutRoot |= other.hasConsumersWithoutRoot;
     }
 
-    /** Returns a counter for the split traces of a selection. */
-    public JoinedCounter counter(SelectedTraces choice, boolean withErrorDetails) {
+    /** Returns a counter for the split traces among the selected ones. */
+    public JoinedCounter counter(SelectedTraces selectedTraces, boolean withErrorDetails) {
         return new JoinedCounter(
-                choice, new TraceCounter(countTable, errors, strata, withErrorDetails));
+                selectedTraces, new TraceCounter(countTable, errors, strata, withErrorDetails));
     }
 
     /** Adds joined traces to the counts. */
     public final class JoinedCounter {
-        private final SelectedTraces choice;
+        private final SelectedTraces selectedTraces;
         private final TraceCounter counter;
 
-        private JoinedCounter(SelectedTraces choice, TraceCounter counter) {
-            this.choice = choice;
+        private JoinedCounter(SelectedTraces selectedTraces, TraceCounter counter) {
+            this.selectedTraces = selectedTraces;
             this.counter = counter;
         }
 
         /** Counts a trace that has passed the filter. */
         public void add(JoinedTrace trace) {
-            counter.add(trace, choice.weightOfSplit());
-            if (!trace.isSure() && trace.isIn(choice.window())) {
+            counter.add(trace, selectedTraces.weightOfSplit());
+            if (!trace.isSure() && trace.isIn(selectedTraces.window())) {
                 trace.errorsOfFragments()
                         .forEach(
                                 error ->
@@ -157,7 +157,7 @@ public final class TraceCounts implements JoinResult {
             hasConsumersWithoutRoot |=
                     top.kind() == SpanKind.CONSUMER
                             && !top.isRoot()
-                            && countTable.plan().covers(trace.facts().second(trace.row()));
+                            && countTable.spec().covers(trace.facts().second(trace.row()));
         }
     }
 

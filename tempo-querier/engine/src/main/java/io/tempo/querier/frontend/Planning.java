@@ -144,7 +144,7 @@ public final class Planning {
             throws InterruptedException {
         Map<UUID, Optional<TraceTimes>> read = new HashMap<>();
         jobs.ask(
-                new SumStoredCounts(SummedFacts.REQUEST_PLAN),
+                new SumStoredCounts(SummedFacts.REQUEST_SPEC),
                 blocks,
                 (block, result) -> {
                     counts.accept(block, result.countTable());

@@ -66,10 +66,10 @@ public record FactPlan(
         return coverage instanceof BlockSample;
     }
 
-    /** Returns whether every trace of a selection is read, and was tested against its filter. */
-    public boolean isExact(SelectedTraces choice) {
-        return withShare(choice.window().share()).coverage instanceof Coverage.Complete
-                && choice.splitWeight() == 1;
+    /** Returns whether every selected trace is read, and was tested against the filter. */
+    public boolean isExact(SelectedTraces selectedTraces) {
+        return withShare(selectedTraces.window().share()).coverage instanceof Coverage.Complete
+                && selectedTraces.splitWeight() == 1;
     }
 
     /** Returns the factor for what is counted in a source; 0 if it only completes split traces. */

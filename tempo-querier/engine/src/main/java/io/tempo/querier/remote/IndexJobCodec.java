@@ -193,12 +193,12 @@ final class IndexJobCodec {
                 routes.getMaxCells());
     }
 
-    private static CountSpec decode(IndexMessage.Plan plan) {
+    private static CountSpec decode(IndexMessage.Plan message) {
         return new CountSpec(
-                plan.getStartSecond(),
-                plan.getEndSecond(),
-                plan.getStepSeconds(),
-                plan.getKindsList().stream()
+                message.getStartSecond(),
+                message.getEndSecond(),
+                message.getStepSeconds(),
+                message.getKindsList().stream()
                         .map(CountKey.Kind::valueOf)
                         .collect(Collectors.toSet()));
     }

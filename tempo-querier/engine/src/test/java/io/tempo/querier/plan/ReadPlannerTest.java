@@ -276,7 +276,7 @@ final class ReadPlannerTest {
                                 message,
                                 0,
                                 1))
-                .add(sums.plan(), START, 0, traces);
+                .add(sums.spec(), START, 0, traces);
         storedErrors.add(block, sums);
     }
 

@@ -3,9 +3,9 @@ package io.tempo.core.index.facts;
 import io.tempo.core.traceql.metrics.SketchKeys;
 
 /**
- * Converts durations to and from the bucket numbers in which rows store them. The buckets are those
- * of a quantile sketch, and are accurate to 0.8%. A round duration, such as 540 ms, is restored
- * exactly.
+ * Converts durations to and from the bucket numbers in which facts store them. The buckets are
+ * those of a quantile sketch, and are accurate to 0.8%. A round duration, such as 540 ms, is
+ * restored exactly.
  */
 public final class Durations {
     private static final int FIRST_KEY = SketchKeys.of(1) - 1;

@@ -48,7 +48,7 @@ public final class ErrorsByBlock implements Cacheable {
 
     private void add(int block, CountKey error, long traces) {
         if (block >= 0) {
-            counts.tally(error).add(counts.plan(), block, 0, traces);
+            counts.tally(error).add(counts.spec(), block, 0, traces);
         }
     }
 
@@ -71,7 +71,7 @@ public final class ErrorsByBlock implements Cacheable {
 
     /** Returns the traces with one of these errors in each block. */
     public double[] tracesWith(CountKey error) {
-        return counts.tallies().get(error).bySteps((int) counts.plan().steps());
+        return counts.tallies().get(error).bySteps((int) counts.spec().steps());
     }
 
     @Override

@@ -34,43 +34,43 @@ public final class FactSums {
      * table's {@link CountSpec} asks for is counted.
      */
     static void add(TableFacts group, CountTable countTable) {
-        CountSpec plan = countTable.plan();
+        CountSpec spec = countTable.spec();
         TraceFacts rows = group.traces();
         Map<ErrorKey, CountHistogram> errors = new HashMap<>();
         for (int row = 0; row < rows.size(); row++) {
             if (rows.isOnlyLogged(row)) {
                 continue;
             }
-            if (plan.counts(CountKey.Kind.TRACE) && plan.covers(rows.countedSecond(row))) {
+            if (spec.counts(CountKey.Kind.TRACE) && spec.covers(rows.countedSecond(row))) {
                 countTable
                         .tally(CountKey.of(CountKey.Kind.TRACE, Outcome.NO_ERRORS, 0, 1))
-                        .add(plan, rows.countedSecond(row), 0, 1);
+                        .add(spec, rows.countedSecond(row), 0, 1);
             }
             SpanDimensions top = rows.spanType(rows.top(row));
-            if (plan.counts(CountKey.Kind.REQUEST)
+            if (spec.counts(CountKey.Kind.REQUEST)
                     && top.isRoot()
                     && !rows.isBackground(row)
-                    && plan.covers(rows.second(row))) {
+                    && spec.covers(rows.second(row))) {
                 Outcome outcome = rows.outcome(row);
                 countTable
                         .tally(CountKey.of(CountKey.Kind.REQUEST, outcome, 0, top.adjustedCount()))
-                        .add(plan, rows.second(row), rows.bin(row), 1);
+                        .add(spec, rows.second(row), rows.bin(row), 1);
             }
-            if (plan.counts(CountKey.Kind.ERROR) && rows.hasErrors(row)) {
+            if (spec.counts(CountKey.Kind.ERROR) && rows.hasErrors(row)) {
                 Set<ErrorKey> seen = new HashSet<>();
                 for (ErrorFact error : rows.errors(row)) {
-                    if (plan.covers(error.second())
+                    if (spec.covers(error.second())
                             && !error.span().isLoggedException()
                             && seen.add(error.type().key())) {
                         errors.computeIfAbsent(
                                         error.type().key(),
                                         key -> countTable.tally(CountKey.of(key)))
-                                .add(plan, error.second(), 0, 1);
+                                .add(spec, error.second(), 0, 1);
                     }
                 }
             }
         }
-        if (plan.counts(CountKey.Kind.ENTRY) || plan.counts(CountKey.Kind.INNER)) {
+        if (spec.counts(CountKey.Kind.ENTRY) || spec.counts(CountKey.Kind.INNER)) {
             addSpans(group, countTable);
         }
     }

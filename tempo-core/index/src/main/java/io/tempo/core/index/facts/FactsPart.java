@@ -14,9 +14,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The part of a block's index that holds the rows (per-trace, per-error and per-span summaries),
- * their sums, and the route series. This class writes and reads it. Day files, which merge the
- * indexes of many blocks, have no rows, but add up the sums and the series ({@link SummedFacts}).
+ * The part of a block's index that holds the facts of its traces, errors and spans, their sums, and
+ * the route series. This class writes and reads it. Day files, which merge the indexes of many
+ * blocks, have no facts of single traces, but add up the sums and the series ({@link SummedFacts}).
  *
  * <p>The version numbers in the section names change whenever the rules for names, outcomes, calls
  * or causes change. Methods that read throw {@link IOException} if the index is missing or damaged.
@@ -64,7 +64,7 @@ public final class FactsPart implements IndexPart {
                 ROWS, rowGroup, page -> StoredFacts.Head.read(new PageInput(page), index.size()));
     }
 
-    /** Reads the summaries of only those traces of a row group that have errors. */
+    /** Reads the facts of only those traces of a row group that have errors. */
     public static TraceFacts withErrors(IndexFile index, int rowGroup) throws IOException {
         return index.decode(ERRORS, rowGroup, page -> TraceFacts.read(new PageInput(page)));
     }

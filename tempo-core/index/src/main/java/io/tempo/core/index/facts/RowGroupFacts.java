@@ -8,8 +8,8 @@ import java.util.BitSet;
 import java.util.Set;
 
 /**
- * The summaries ("rows") of each trace, error and span in one row group of a block, or in about ten
- * seconds of the spans in memory. Span rows are divided into chunks, which are read on demand.
+ * The facts of each trace, error and span in one row group of a block, or in about ten seconds of
+ * the spans in memory. The facts of spans are divided into chunks, which are read on demand.
  * Thread-safe.
  */
 public interface RowGroupFacts extends Cacheable {

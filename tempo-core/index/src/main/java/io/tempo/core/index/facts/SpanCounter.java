@@ -15,7 +15,7 @@ public final class SpanCounter {
     private static final int SLOTS = 1 << 14;
 
     private final CountTable countTable;
-    private final CountSpec plan;
+    private final CountSpec spec;
     private final TraceFacts rows;
     private final double weight;
     private final CountHistogram[] tallies;
@@ -36,7 +36,7 @@ public final class SpanCounter {
      */
     public SpanCounter(CountTable countTable, TraceFacts rows, double weight) {
         this.countTable = countTable;
-        this.plan = countTable.plan();
+        this.spec = countTable.spec();
         this.rows = rows;
         this.weight = weight;
         this.tallies = new CountHistogram[rows.spanTypeCount()];
@@ -48,12 +48,12 @@ public final class SpanCounter {
      */
     public void add(int type, long startSecond, int duration) {
         long second = TraceFacts.countedSecond(startSecond, Durations.nanosOf(duration));
-        if (!plan.covers(second)) {
+        if (!spec.covers(second)) {
             return;
         }
         if (second != lastSecond) {
             lastSecond = second;
-            lastStep = plan.stepOf(second);
+            lastStep = spec.stepOf(second);
         }
         int slot = (int) (type * 61L + lastStep) & (SLOTS - 1);
         if (counts[slot] == 0 || types[slot] != type || steps[slot] != lastStep) {
@@ -79,11 +79,11 @@ public final class SpanCounter {
             if (tallies[type] == null) {
                 CountKey stratum = stratumOf(rows.spanType(type));
                 tallies[type] =
-                        plan.counts(stratum.kind())
+                        spec.counts(stratum.kind())
                                 ? countTable.tally(stratum)
                                 : new CountHistogram();
             }
-            tallies[type].add(plan, seconds[slot], 0, counts[slot]);
+            tallies[type].add(spec, seconds[slot], 0, counts[slot]);
             counts[slot] = 0;
         }
     }

@@ -9,9 +9,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * A chunk of span rows: a few numbers for each span of some consecutive traces. The spans of a row
- * group are divided into such chunks, and the columns of a chunk into three pages, so that a query
- * reads only what it needs. A span is identified by its row in the chunk. Immutable.
+ * A chunk of the facts of spans: a few numbers for each span of some consecutive traces. The spans
+ * of a row group are divided into such chunks, and the columns of a chunk into three pages, so that
+ * a query reads only what it needs. A span is identified by its row in the chunk. Immutable.
  *
  * @param counts the page {@link Page#COUNTS}. Like the other two pages, it is null if it was not
  *     requested
@@ -189,15 +189,15 @@ public record SpanFacts(PackedColumns counts, PackedColumns ids, PackedColumns t
                 PackedColumns.read(in, Page.TREES.columns));
     }
 
-    /** Builds a chunk of span rows. Not thread-safe. */
+    /** Builds a chunk. Not thread-safe. */
     public static final class Builder {
         final PackedColumns.Builder counts = new PackedColumns.Builder(Page.COUNTS.columns);
         final PackedColumns.Builder ids = new PackedColumns.Builder(Page.IDS.columns);
         final PackedColumns.Builder trees = new PackedColumns.Builder(Page.TREES.columns);
 
         /**
-         * Appends a copy of a span from other rows. {@code type} is the number that its span type
-         * has in the new rows.
+         * Appends a copy of a span from another chunk. {@code type} is the number that its span
+         * type has in the new chunk.
          */
         public void copy(SpanFacts rows, int span, int type) {
             counts.addRow(rows.counts, span).set(TYPE, type);
@@ -210,7 +210,7 @@ public record SpanFacts(PackedColumns counts, PackedColumns ids, PackedColumns t
             return counts.memoryBytes() + ids.memoryBytes() + trees.memoryBytes();
         }
 
-        /** Returns the rows added so far, and empties this builder. */
+        /** Returns the chunk of the spans added so far, and empties this builder. */
         public SpanFacts build() {
             return new SpanFacts(counts.build(), ids.build(), trees.build());
         }

@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The summaries of the traces and spans of one row group, read from a block's index. The {@link
+ * The facts of the traces and spans of one row group, read from a block's index. The {@link
  * TraceFacts} are held in memory, and the {@link SpanFacts} are read on demand. Immutable.
  */
 public final class StoredFacts implements RowGroupFacts {
@@ -44,8 +44,8 @@ public final class StoredFacts implements RowGroupFacts {
     private final boolean isRemote;
 
     /**
-     * The first thing that is read of a row group's summaries: its {@link TraceFacts}, and where
-     * its chunks of {@link SpanFacts} lie in the index file. Immutable.
+     * The first thing that is read of a row group's facts: its {@link TraceFacts}, and where its
+     * chunks of {@link SpanFacts} lie in the index file. Immutable.
      */
     public static final class Head implements Cacheable {
         private final TraceFacts traces;
@@ -89,8 +89,9 @@ public final class StoredFacts implements RowGroupFacts {
     }
 
     /**
-     * Creates an instance that reads span rows on demand from {@code index}, at the positions that
-     * {@code head} lists. {@code isRemote} tells whether the index is in object storage.
+     * Creates an instance that reads the facts of spans on demand from {@code index}, at the
+     * positions that {@code head} lists. {@code isRemote} tells whether the index is in object
+     * storage.
      */
     public StoredFacts(Head head, IndexFile index, boolean isRemote) {
         this.head = head;

@@ -26,10 +26,10 @@ import java.util.function.Function;
  */
 public final class SummedFacts<T extends Cacheable> {
     /** The traces, requests and errors by minute. */
-    public static final CountSpec REQUEST_PLAN = planOf(60, Kind.TRACE, Kind.REQUEST, Kind.ERROR);
+    public static final CountSpec REQUEST_SPEC = specOf(60, Kind.TRACE, Kind.REQUEST, Kind.ERROR);
 
     /** The spans by operation. There are far more operations than errors, hence longer steps. */
-    public static final CountSpec SPAN_PLAN = planOf(300, Kind.ENTRY, Kind.INNER);
+    public static final CountSpec SPAN_SPEC = specOf(300, Kind.ENTRY, Kind.INNER);
 
     /** The steps in which route series are summed, in seconds. Each divides the next. */
     public static final List<Integer> ROUTE_STEPS = List.of(RouteSeries.STEP_SECONDS, 60, 600);
@@ -71,14 +71,14 @@ public final class SummedFacts<T extends Cacheable> {
         this.decoder = decoder;
     }
 
-    private static CountSpec planOf(long stepSeconds, Kind... kinds) {
+    private static CountSpec specOf(long stepSeconds, Kind... kinds) {
         return new CountSpec(0, CountSpec.MAX_SECOND, stepSeconds, Set.of(kinds));
     }
 
-    /** Returns the section with the counts of {@link #REQUEST_PLAN} or {@link #SPAN_PLAN}. */
-    public static SummedFacts<Counts> counts(CountSpec plan) {
+    /** Returns the section with the counts of {@link #REQUEST_SPEC} or {@link #SPAN_SPEC}. */
+    public static SummedFacts<Counts> counts(CountSpec spec) {
         return new SummedFacts<>(
-                plan.equals(REQUEST_PLAN) ? "requests" : "spans",
+                spec.equals(REQUEST_SPEC) ? "requests" : "spans",
                 Counts.class,
                 counts -> counts.table.toBytes(),
                 page -> new Counts(CountTable.fromBytes(page)));

@@ -86,10 +86,10 @@ final class SummedFactsWriter {
         sections.add(new Section(SummedFacts.TIMES, new TimeSum(), 1, out));
         sections.add(
                 new Section(SummedFacts.ERRORS, new ErrorSum(blocks.size()), SHARE_OF_BLOCKS, out));
-        for (CountSpec plan : List.of(SummedFacts.REQUEST_PLAN, SummedFacts.SPAN_PLAN)) {
+        for (CountSpec spec : List.of(SummedFacts.REQUEST_SPEC, SummedFacts.SPAN_SPEC)) {
             sections.add(
                     new Section(
-                            SummedFacts.counts(plan), new CountSum(plan), SHARE_OF_BLOCKS, out));
+                            SummedFacts.counts(spec), new CountSum(spec), SHARE_OF_BLOCKS, out));
         }
         for (int step : SummedFacts.ROUTE_STEPS.reversed()) {
             double share =
@@ -228,8 +228,8 @@ final class SummedFactsWriter {
     private static final class CountSum implements Sum {
         private CountTable sum;
 
-        CountSum(CountSpec plan) {
-            sum = new CountTable(plan);
+        CountSum(CountSpec spec) {
+            sum = new CountTable(spec);
         }
 
         @Override
@@ -245,7 +245,7 @@ final class SummedFactsWriter {
         @Override
         public byte[] finish() {
             byte[] page = sum.toBytes();
-            sum = new CountTable(sum.plan());
+            sum = new CountTable(sum.spec());
             return page;
         }
     }

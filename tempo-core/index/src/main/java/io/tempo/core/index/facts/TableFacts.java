@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The rows (per-trace, per-error and per-span summaries) of a table of spans, held in memory. The
- * name of each span and the outcome of each trace are computed once, when these rows are built.
+ * The facts of the traces, errors and spans in a table of spans, held in memory. The name of each
+ * span and the outcome of each trace are computed once, when these facts are built.
  */
 public final class TableFacts implements RowGroupFacts {
     /**
@@ -63,7 +63,7 @@ public final class TableFacts implements RowGroupFacts {
     }
 
     /**
-     * Returns the summaries of a {@link SegmentSlice}, a batch of spans in memory that no longer
+     * Returns the facts of a {@link SegmentSlice}, a batch of spans in memory that no longer
      * changes. They are built on first use, and then cached with the slice.
      */
     public static TableFacts of(SegmentSlice slice) {
@@ -76,7 +76,7 @@ public final class TableFacts implements RowGroupFacts {
     }
 
     /**
-     * Returns the summaries that {@link #of(SegmentSlice)} has cached; empty if they have not been
+     * Returns the facts that {@link #of(SegmentSlice)} has cached; empty if they have not been
      * built yet.
      */
     public static Optional<TableFacts> keptWith(SegmentSlice slice) {

@@ -16,10 +16,10 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * One summary row for each trace of a table, with the trace's errors and its orphans (spans whose
- * parent is missing). If a trace is stored in several blocks, the row describes only the spans in
- * this table. A row's <em>top span</em> is its root, or else its earliest orphan. Times are Unix
- * seconds. Immutable.
+ * The facts of each trace of a table, in one row per trace, with the trace's errors and its orphans
+ * (spans whose parent is missing). If a trace is stored in several blocks, the row describes only
+ * the spans in this table. A row's <em>top span</em> is its root, or else its earliest orphan.
+ * Times are Unix seconds. Immutable.
  */
 public final class TraceFacts implements Cacheable {
     private static final int HASH = 0;
@@ -289,7 +289,8 @@ public final class TraceFacts implements Cacheable {
     }
 
     /**
-     * Returns the span type that has the given number in these rows and in their {@link SpanFacts}.
+     * Returns the span type that has the given number in these facts and in their {@link
+     * SpanFacts}.
      */
     public SpanDimensions spanType(int number) {
         return dictionary.spanType(number);
@@ -318,7 +319,7 @@ public final class TraceFacts implements Cacheable {
         return dictionary.decodedBytes();
     }
 
-    /** Writes the rows, with the strings and types that they refer to. */
+    /** Writes the facts, with the strings and types that they refer to. */
     public void write(PageOutput out) {
         dictionary.write(out);
         traces.write(out);
@@ -329,7 +330,7 @@ public final class TraceFacts implements Cacheable {
     /**
      * Reads what {@link #write} wrote.
      *
-     * @throws IOException if the input does not hold valid rows
+     * @throws IOException if the input does not hold valid facts
      */
     public static TraceFacts read(PageInput in) throws IOException {
         return new TraceFacts(
@@ -340,8 +341,8 @@ public final class TraceFacts implements Cacheable {
     }
 
     /**
-     * Builds trace rows. Add each trace first, and then its errors and {@link BoundarySpan}s. Not
-     * thread-safe.
+     * Builds the facts of traces. Add each trace first, and then its errors and {@link
+     * BoundarySpan}s. Not thread-safe.
      */
     public static final class Builder {
         private final Dictionary.Builder dictionary = new Dictionary.Builder();
@@ -351,7 +352,7 @@ public final class TraceFacts implements Cacheable {
                 new PackedColumns.Builder(BOUNDARY_SPAN_COLUMNS);
         private int flags;
 
-        /** Returns the number of a span type in the new rows, and adds the type if it is new. */
+        /** Returns the number of a span type in the new facts, and adds the type if it is new. */
         public int numberOf(SpanDimensions type) {
             return dictionary.spanType(type);
         }
@@ -383,7 +384,9 @@ public final class TraceFacts implements Cacheable {
                     .set(BIN, CountCells.binOf(durationNanos));
         }
 
-        /** Appends a copy of a trace from other rows, with its errors and {@link BoundarySpan}s. */
+        /**
+         * Appends a copy of a trace from other facts, with its errors and {@link BoundarySpan}s.
+         */
         public void copy(TraceFacts rows, int row) {
             copyWithoutErrors(rows, row);
             for (ErrorFact error : rows.errors(row)) {
@@ -392,8 +395,8 @@ public final class TraceFacts implements Cacheable {
         }
 
         /**
-         * Appends a copy of a trace from other rows, with its {@link BoundarySpan}s but without its
-         * errors.
+         * Appends a copy of a trace from other facts, with its {@link BoundarySpan}s but without
+         * its errors.
          */
         public void copyWithoutErrors(TraceFacts rows, int row) {
             SpanDimensions name = rows.name(row);
@@ -452,7 +455,7 @@ public final class TraceFacts implements Cacheable {
                     + boundarySpans.memoryBytes();
         }
 
-        /** Returns the rows. Nothing may be added to this builder afterwards. */
+        /** Returns the facts. Nothing may be added to this builder afterwards. */
         public TraceFacts build() {
             return new TraceFacts(
                     dictionary.build(), traces.build(), errors.build(), boundarySpans.build());

@@ -83,7 +83,7 @@ public final class TraceTimes {
      * @param sums in steps of a second or a minute, which give the same result
      */
     public static Optional<TraceTimes> of(CountTable sums) {
-        CountSpec plan = sums.plan();
+        CountSpec spec = sums.spec();
         SortedMap<Long, Long> byMinute = new TreeMap<>();
         long first = Long.MAX_VALUE;
         long last = 0;
@@ -91,7 +91,7 @@ public final class TraceTimes {
             tally.cells()
                     .forEach(
                             (step, _, traces) -> {
-                                long second = plan.startSecond() + step * plan.stepSeconds();
+                                long second = spec.startSecond() + step * spec.stepSeconds();
                                 byMinute.merge(second / 60 * 60, traces, Long::sum);
                             });
             first = Math.min(first, tally.firstSecond());

@@ -36,10 +36,10 @@ class TraceTimesProperties {
                 .toArray();
     }
 
-    private static TraceTimes timesOf(long[] seconds, CountSpec plan) {
-        CountTable sums = new CountTable(plan);
+    private static TraceTimes timesOf(long[] seconds, CountSpec spec) {
+        CountTable sums = new CountTable(spec);
         CountKey traces = CountKey.of(CountKey.Kind.TRACE, Outcome.NO_ERRORS, 0, 1);
-        Arrays.stream(seconds).forEach(second -> sums.tally(traces).add(plan, second, 0, 1));
+        Arrays.stream(seconds).forEach(second -> sums.tally(traces).add(spec, second, 0, 1));
         return TraceTimes.of(sums).orElseThrow();
     }
 
@@ -55,7 +55,7 @@ class TraceTimesProperties {
         TraceTimes times = SummedFacts.TIMES.decode(page).times().get(7);
 
         assertThat(page).hasSizeLessThan(120);
-        assertThat(page(timesOf(seconds, SummedFacts.REQUEST_PLAN))).isEqualTo(page);
+        assertThat(page(timesOf(seconds, SummedFacts.REQUEST_SPEC))).isEqualTo(page);
         assertThat(times.quantile(0)).isEqualTo(Arrays.stream(seconds).min().orElseThrow());
         assertThat(times.quantile(1)).isEqualTo(Arrays.stream(seconds).max().orElseThrow());
         for (long end : List.of(HOUR - 43_200, HOUR, HOUR + random.nextInt(3_600), HOUR + 3_600)) {

@@ -63,9 +63,9 @@ final class AffectedCalls {
     }
 
     /**
-     * Returns whether a similar share of the calls was already slow or failing before the
-     * selection's time range. That takes a scan, so it looks back less far on a busy server, and is
-     * false for a long range.
+     * Returns whether a similar share of the calls was already slow or failing before the queried
+     * time range. That takes a scan, so it looks back less far on a busy server, and is false for a
+     * long range.
      */
     boolean areUsual(DiagnosisFilter filter) throws InterruptedException {
         long step = filter.seconds();
@@ -83,7 +83,7 @@ final class AffectedCalls {
         double[] all = count(calls.all(), time.axis(step));
         int now = hit.length - 1;
         // Compare only with the first half of the earlier time, so that an outage that began
-        // shortly before the selection does not count as usual.
+        // shortly before that range does not count as usual.
         int from = (int) Arrays.stream(all, 0, now).takeWhile(count -> count == 0).count();
         int to = Math.ceilDiv(from + now, 2);
         double hitBefore = Arrays.stream(hit, from, to).sum();

@@ -56,7 +56,7 @@ public final class AttributePlan {
     }
 
     /**
-     * Reads the attributes of the two selections that were compared. Blocks, and fails as the
+     * Reads the attributes of the two sets of traces that were compared. Blocks, and fails as the
      * methods of {@link DiagnosisSession} do.
      */
     public Report read(DiagnosisSession session, DiagnosisFilter current, DiagnosisFilter baseline)

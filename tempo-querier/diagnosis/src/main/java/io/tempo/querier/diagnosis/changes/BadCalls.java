@@ -75,23 +75,25 @@ public record BadCalls(Operation operation, long limitMicros) {
 
     /**
      * Returns the attributes that distinguish the slow or failed calls from the operation's other
-     * calls in the population's time range, the largest difference first.
+     * calls in the queried time range, the largest difference first.
      *
      * @param span one of the slow or failed calls. Only attributes that this span or its ancestors
      *     have are compared
      */
-    public List<ErrorImpact.Field> shared(FilteredTraces population, ChangeReport.Example span)
+    public List<ErrorImpact.Field> shared(FilteredTraces filteredTraces, ChangeReport.Example span)
             throws InterruptedException {
         ExamplePaths paths = new ExamplePaths();
         paths.add(
-                population.session().trace(TraceId.fromHex(span.traceID()), population.filter()),
+                filteredTraces
+                        .session()
+                        .trace(TraceId.fromHex(span.traceID()), filteredTraces.filter()),
                 span.spanID());
         if (paths.fields().isEmpty()) {
             return List.of();
         }
-        AttributeSampler all = AttributeSampler.ofSpans(population.everything()).stable();
+        AttributeSampler all = AttributeSampler.ofSpans(filteredTraces.everything()).stable();
         AttributeSampler.Picked calls = all.withAny(List.of(operation), ReadBudget.BAD_CALL_TRACES);
-        DiagnosisFilter time = population.filter().everything();
+        DiagnosisFilter time = filteredTraces.filter().everything();
         if (!areFailures()) {
             // One search reads the pages once, and its cached result serves any limit.
             List<WeightedTrace> both =

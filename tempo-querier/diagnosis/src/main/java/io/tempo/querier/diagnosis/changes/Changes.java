@@ -132,7 +132,7 @@ public final class Changes {
         List<CallNode> nodes = Lists.transform(shown, one -> one.getFirst().nodes().getFirst());
         Set<String> services = new HashSet<>();
         both.forEach(trace -> trace.calls().forEach(call -> services.add(call.getServiceName())));
-        rows = new ReportedNodes(tree, nodes, ServiceNames.of(now.population(), services));
+        rows = new ReportedNodes(tree, nodes, ServiceNames.of(now.filteredTraces(), services));
         warnings = HighCardinalityNames.ofTrees(both, rows.services);
         examples.read(
                 ofCurrent,
@@ -162,7 +162,7 @@ public final class Changes {
      */
     public ChangeReport report(boolean withAttributes, boolean withValues)
             throws InterruptedException {
-        FilteredTraces current = sides.now().population();
+        FilteredTraces current = sides.now().filteredTraces();
         List<ChangeReport.Finding> findings =
                 findings(AttributePlan.sharedBy(examinedCalls(), current));
         List<String> all = new ArrayList<>(warnings);
@@ -177,7 +177,7 @@ public final class Changes {
         List<OperationValues> values =
                 withValues
                         ? OperationValues.of(
-                                groupsOf(findings), current, sides.before().population(), all)
+                                groupsOf(findings), current, sides.before().filteredTraces(), all)
                         : List.of();
         return report(findings, attributes, values, null, all);
     }
@@ -311,7 +311,7 @@ public final class Changes {
     }
 
     private static ChangeReport.Side side(SampledRequests traffic) {
-        DiagnosisFilter filter = traffic.population().filter();
+        DiagnosisFilter filter = traffic.filteredTraces().filter();
         Collection<WeightedTrace> traces = traffic.traces();
         ToDoubleFunction<WeightedTrace> millis =
                 one -> ReportNumbers.millis(one.details().request().getDurationNanos());
@@ -357,8 +357,8 @@ public final class Changes {
                     "Of traces with more than %d different call paths, the deepest were left out."
                             .formatted(TraceDetails.MAX_CALLS));
         }
-        warnings.addAll(current.population().warnings());
-        warnings.addAll(baseline.population().warnings());
+        warnings.addAll(current.filteredTraces().warnings());
+        warnings.addAll(baseline.filteredTraces().warnings());
     }
 
     private static void warnIfFew(String side, SampledRequests traffic, List<String> warnings) {

@@ -71,10 +71,10 @@ record ComparedSamples(
     }
 
     DiagnosisFilter current() {
-        return now.population().filter();
+        return now.filteredTraces().filter();
     }
 
     DiagnosisFilter baseline() {
-        return before.population().filter();
+        return before.filteredTraces().filter();
     }
 }

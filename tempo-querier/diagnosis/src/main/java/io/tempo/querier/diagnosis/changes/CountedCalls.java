@@ -72,8 +72,8 @@ final class CountedCalls {
 
     CountedCalls(SampledRequests currentSide, SampledRequests baselineSide)
             throws InterruptedException {
-        FilteredTraces current = currentSide.population();
-        FilteredTraces baseline = baselineSide.population();
+        FilteredTraces current = currentSide.filteredTraces();
+        FilteredTraces baseline = baselineSide.filteredTraces();
         growthOfRequests =
                 Math.max(1, currentSide.requests()) / Math.max(1, baselineSide.requests());
         // The counts are needed only if traces were sampled. Otherwise the samples already contain

@@ -38,8 +38,8 @@ final class DifferingAttributes {
         if (paths.fields().isEmpty()) {
             return List.of();
         }
-        FilteredTraces now = sides.now().population();
-        FilteredTraces before = sides.before().population();
+        FilteredTraces now = sides.now().filteredTraces();
+        FilteredTraces before = sides.before().filteredTraces();
         int size = ReadBudget.ATTRIBUTE_TRACES;
         AttributeSampler.Picked earlier =
                 new AttributeSampler(before).stable().withAny(roots, size);

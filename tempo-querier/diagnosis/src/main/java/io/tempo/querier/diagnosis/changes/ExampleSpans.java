@@ -29,12 +29,12 @@ final class ExampleSpans {
      * Reads the full id of one span for each of the given {@link NodeCalls}s. Those in which an
      * error began are skipped, since they already have a full id.
      */
-    void read(FilteredTraces population, List<NodeCalls> visits) throws InterruptedException {
+    void read(FilteredTraces filteredTraces, List<NodeCalls> visits) throws InterruptedException {
         List<NodeCalls> unknown = visits.stream().filter(calls -> !calls.isOrigin()).toList();
         if (unknown.isEmpty()) {
             return;
         }
-        DiagnosisQueries queries = population.session().queries();
+        DiagnosisQueries queries = filteredTraces.session().queries();
         Set<SourceId> sources =
                 queries
                         .sourcesOf(
@@ -44,7 +44,7 @@ final class ExampleSpans {
                         .stream()
                         .map(SourceSlice::id)
                         .collect(Collectors.toSet());
-        ReadWindow window = population.choice().window();
+        ReadWindow window = filteredTraces.selectedTraces().window();
         queries.facts()
                 .ask(
                         new FindSpanIds(
@@ -52,7 +52,7 @@ final class ExampleSpans {
                                 HashIndex.of(
                                         unknown.stream().mapToLong(calls -> calls.request().key())),
                                 HashIndex.of(unknown.stream().mapToLong(ExampleSpans::keyOf))),
-                        population.readPlan().rowGroups(window, true).stream()
+                        filteredTraces.readPlan().rowGroups(window, true).stream()
                                 .filter(scope -> sources.contains(scope.id()))
                                 .toList(),
                         (_, answer) -> {

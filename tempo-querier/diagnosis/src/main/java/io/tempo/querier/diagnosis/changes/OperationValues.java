@@ -150,7 +150,7 @@ public record OperationValues(
     /**
      * Returns a uniform sample of the traces that have a span of the operation {@code entry}.
      *
-     * @param other the population whose traces are to be left out; null for none
+     * @param other the traces that are to be left out; null for none
      */
     private static List<Located> sampleOf(
             FilteredTraces side, Operation entry, FilteredTraces other)

@@ -86,8 +86,8 @@ final class RequestRates {
     }
 
     /**
-     * Returns the length of a selection's time range in minutes. The range is cut off at the
-     * present, and the earlier selection begins only at its first trace.
+     * Returns the length of a filter's time range in minutes. The range is cut off at the present,
+     * and the earlier range begins only at its first trace.
      */
     private static double minutes(
             ComparedSamples sides, DiagnosisFilter side, SampledRequests traffic)
@@ -96,7 +96,7 @@ final class RequestRates {
         long end = Math.min(side.endSeconds(), sides.session().now().getEpochSecond());
         if (start == Math.min(sides.current().startSeconds(), sides.baseline().startSeconds())) {
             start =
-                    traffic.population().countTable().of(CountKey.Kind.TRACE).values().stream()
+                    traffic.filteredTraces().countTable().of(CountKey.Kind.TRACE).values().stream()
                             .mapToLong(CountHistogram::firstSecond)
                             .min()
                             .orElse(end);

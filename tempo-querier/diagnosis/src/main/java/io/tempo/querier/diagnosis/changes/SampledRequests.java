@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  */
 final class SampledRequests {
 
-    private final FilteredTraces population;
+    private final FilteredTraces filteredTraces;
     private final IncompleteTraces fragments;
     private final List<WeightedTrace> all;
     private final List<WeightedTrace> traces;
@@ -44,20 +44,20 @@ final class SampledRequests {
      * Wraps a sample of traces.
      *
      * @param isWhole false if traces were removed from the sample, so that the counts of all traces
-     *     in {@code population} no longer apply to it
+     *     in {@code filteredTraces} no longer apply to it
      */
-    private SampledRequests(FilteredTraces population, List<WeightedTrace> all, boolean isWhole)
+    private SampledRequests(FilteredTraces filteredTraces, List<WeightedTrace> all, boolean isWhole)
             throws InterruptedException {
-        this.population = population;
-        this.fragments = new IncompleteTraces(population.session().now());
+        this.filteredTraces = filteredTraces;
+        this.fragments = new IncompleteTraces(filteredTraces.session().now());
         this.all = all;
         Predicate<WeightedTrace> isRest = isRest(all);
         List<WeightedTrace> settled = fragments.settled(all);
         this.traces = settled.stream().filter(isRest.negate()).toList();
         this.rests = settled.stream().filter(isRest).toList();
         double stored = all.stream().mapToDouble(WeightedTrace::stored).sum();
-        if (isWhole && population.isExact()) {
-            storedTraces = Math.round(population.strata().traces());
+        if (isWhole && filteredTraces.isExact()) {
+            storedTraces = Math.round(filteredTraces.strata().traces());
         } else {
             storedTraces = Count.of(stored, Math.round(stored) <= all.size()).rounded();
         }
@@ -70,18 +70,18 @@ final class SampledRequests {
     }
 
     /**
-     * Draws a sample of a population's traces. The errors in {@code favoured} get their usual
-     * number of traces, however many other errors compete for the sample.
+     * Draws a sample of some traces. The errors in {@code favoured} get their usual number of
+     * traces, however many other errors compete for the sample.
      */
-    static SampledRequests of(FilteredTraces population, Set<Long> favoured)
+    static SampledRequests of(FilteredTraces filteredTraces, Set<Long> favoured)
             throws InterruptedException {
         return new SampledRequests(
-                population, new StratifiedSampler(population, favoured).draw(), true);
+                filteredTraces, new StratifiedSampler(filteredTraces, favoured).draw(), true);
     }
 
     private double countedFailures() throws InterruptedException {
         double[] counts = new double[2];
-        population
+        filteredTraces
                 .countTable()
                 .of(CountKey.Kind.REQUEST)
                 .forEach(
@@ -142,17 +142,17 @@ final class SampledRequests {
     SampledRequests without(SampledRequests other) throws InterruptedException {
         Set<Long> theirs =
                 other.all.stream().map(WeightedTrace::key).collect(toCollection(HashSet::new));
-        if (population.filter().overlaps(other.population.filter())) {
+        if (filteredTraces.filter().overlaps(other.filteredTraces.filter())) {
             theirs.addAll(
-                    new AttributeSampler(other.population)
+                    new AttributeSampler(other.filteredTraces)
                             .among(all.stream().mapToLong(WeightedTrace::key)));
         }
         List<WeightedTrace> own = all.stream().filter(one -> !theirs.contains(one.key())).toList();
-        return own.size() == all.size() ? this : new SampledRequests(population, own, false);
+        return own.size() == all.size() ? this : new SampledRequests(filteredTraces, own, false);
     }
 
-    FilteredTraces population() {
-        return population;
+    FilteredTraces filteredTraces() {
+        return filteredTraces;
     }
 
     Collection<WeightedTrace> traces() {

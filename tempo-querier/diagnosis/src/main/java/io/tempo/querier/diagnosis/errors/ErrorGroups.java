@@ -42,7 +42,7 @@ public final class ErrorGroups {
      */
     private static final int MAX_MESSAGES_APART = 8;
 
-    private final FilteredTraces population;
+    private final FilteredTraces filteredTraces;
     private final ErrorCounts errors;
     private final ErrorTimeline timeline;
     private final List<ErrorGroup> groups;
@@ -51,10 +51,11 @@ public final class ErrorGroups {
     /** The number of traces whose errors all began in spans that have not arrived. */
     private double incompleteRequests;
 
-    private ErrorGroups(FilteredTraces population, boolean withTrends) throws InterruptedException {
-        this.population = population;
-        errors = population.errors();
-        timeline = new ErrorTimeline(population, withTrends && errors.traces() > 0);
+    private ErrorGroups(FilteredTraces filteredTraces, boolean withTrends)
+            throws InterruptedException {
+        this.filteredTraces = filteredTraces;
+        errors = filteredTraces.errors();
+        timeline = new ErrorTimeline(filteredTraces, withTrends && errors.traces() > 0);
         groups = group();
         Set<String> names = new HashSet<>();
         for (ErrorGroup group : groups) {
@@ -62,7 +63,7 @@ public final class ErrorGroups {
             operations.forEach(operation -> names.add(operation.service()));
             group.roots().forEach(root -> names.add(root.getKey().service()));
             // A trace with two of a group's messages counts twice.
-            if (population
+            if (filteredTraces
                             .marked()
                             .requestsWith(group.key(), group.tally(), operations)
                             .isEstimate()
@@ -70,7 +71,7 @@ public final class ErrorGroups {
                 group.doubt();
             }
         }
-        services = ServiceNames.of(population, names);
+        services = ServiceNames.of(filteredTraces, names);
     }
 
     /**
@@ -86,18 +87,18 @@ public final class ErrorGroups {
 
     /**
      * Returns all error groups in a set of traces, without comparing them with the time before. The
-     * population must have been created with {@code Kind.ERROR}.
+     * traces must have been created with {@code Kind.ERROR}.
      */
-    public static List<ErrorReport.Group> groupsOf(FilteredTraces population)
+    public static List<ErrorReport.Group> groupsOf(FilteredTraces filteredTraces)
             throws InterruptedException {
-        ErrorGroups all = new ErrorGroups(population, false);
+        ErrorGroups all = new ErrorGroups(filteredTraces, false);
         return all.groups.stream().map(all::describe).toList();
     }
 
     private ErrorReport.Group describe(ErrorGroup group) {
-        double[] counts = group.tally().requestsBySteps((int) population.spec().steps());
+        double[] counts = group.tally().requestsBySteps((int) filteredTraces.spec().steps());
         return group.describe(
-                population.filter(),
+                filteredTraces.filter(),
                 services,
                 Arrays.stream(counts).mapToObj(Math::round).toList(),
                 timeline.trendOf(group));
@@ -110,18 +111,19 @@ public final class ErrorGroups {
     public static Optional<ErrorImpact> impact(
             DiagnosisSession session, DiagnosisFilter filter, long stepSeconds, String id)
             throws InterruptedException {
-        FilteredTraces population = FilteredTraces.of(session, filter, stepSeconds, Kind.ERROR);
-        ErrorGroups all = new ErrorGroups(population, true);
+        FilteredTraces filteredTraces = FilteredTraces.of(session, filter, stepSeconds, Kind.ERROR);
+        ErrorGroups all = new ErrorGroups(filteredTraces, true);
         for (ErrorGroup group : all.groups) {
             if (group.key().id().equals(id)) {
-                return Optional.of(new ImpactSearch(population, group).run(all.describe(group)));
+                return Optional.of(
+                        new ImpactSearch(filteredTraces, group).run(all.describe(group)));
             }
         }
         return Optional.empty();
     }
 
     private List<ErrorGroup> group() {
-        IncompleteTraces fragments = new IncompleteTraces(population.session().now());
+        IncompleteTraces fragments = new IncompleteTraces(filteredTraces.session().now());
         Map<ErrorKey, ErrorGroup> byKey = new HashMap<>();
         errors.tallies()
                 .forEach(
@@ -170,7 +172,7 @@ public final class ErrorGroups {
     }
 
     private ErrorReport report() throws InterruptedException {
-        Count total = population.marked().requestsWithErrors(_ -> true);
+        Count total = filteredTraces.marked().requestsWithErrors(_ -> true);
         Map<ErrorGroup, Integer> news =
                 Maps.toMap(
                         groups,
@@ -194,12 +196,12 @@ public final class ErrorGroups {
                 Math.round(incompleteRequests),
                 total.isEstimate(),
                 new SampleSize(examined, total.rounded(), total.rounded() > examined),
-                population.filter().startSeconds() * 1000,
-                population.spec().stepSeconds() * 1000,
+                filteredTraces.filter().startSeconds() * 1000,
+                filteredTraces.spec().stepSeconds() * 1000,
                 described,
                 groups.size() - described.size(),
                 Stream.concat(
-                                population.warnings().stream(),
+                                filteredTraces.warnings().stream(),
                                 HighCardinalityNames.ofErrors(groups, services).stream())
                         .toList());
     }

@@ -7,8 +7,8 @@ import io.tempo.querier.diagnosis.SampleSize;
 import java.util.List;
 
 /**
- * The errors in a selection of traces, as {@code /api/errors} returns them. All counts are numbers
- * of traces.
+ * The errors in the traces that a filter selects, as {@code /api/errors} returns them. All counts
+ * are numbers of traces.
  *
  * @param failedRequests this and the next four fields count the requests with errors by their
  *     {@link io.tempo.core.cause.Outcome}

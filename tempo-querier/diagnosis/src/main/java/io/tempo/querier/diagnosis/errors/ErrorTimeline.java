@@ -60,25 +60,25 @@ final class ErrorTimeline {
     private final Set<String> lumpedServices = new HashSet<>();
 
     /**
-     * Prepares to find the trends of a population's errors. If {@code withTrends} is set, it reads
-     * the precomputed counts of all traces in the range and before it, ignoring the population's
-     * filter.
+     * Prepares to find the trends of the errors in some traces. If {@code withTrends} is set, it
+     * reads the precomputed counts of all traces in the range and before it, ignoring the filter.
      */
-    ErrorTimeline(FilteredTraces population, boolean withTrends) throws InterruptedException {
+    ErrorTimeline(FilteredTraces filteredTraces, boolean withTrends) throws InterruptedException {
         this.withTrends = withTrends;
-        errors = population.errors();
-        DiagnosisFilter before = population.filter().before(population.filter().seconds());
-        CountSpec ofBefore = before.plan(before.seconds(), Kind.TRACE, Kind.ERROR);
+        errors = filteredTraces.errors();
+        DiagnosisFilter before = filteredTraces.filter().before(filteredTraces.filter().seconds());
+        CountSpec ofBefore = before.countSpec(before.seconds(), Kind.TRACE, Kind.ERROR);
         boolean isSampled =
-                population.readPlan().samplesBlocks() && !population.filter().isEverything();
+                filteredTraces.readPlan().samplesBlocks()
+                        && !filteredTraces.filter().isEverything();
         CountSpec ofRange =
                 isSampled
-                        ? population.spec().of(Kind.TRACE, Kind.ERROR)
-                        : population.spec().of(Kind.TRACE);
+                        ? filteredTraces.spec().of(Kind.TRACE, Kind.ERROR)
+                        : filteredTraces.spec().of(Kind.TRACE);
         CountTable earlier =
-                withTrends ? population.session().sums(ofBefore) : new CountTable(ofBefore);
+                withTrends ? filteredTraces.session().sums(ofBefore) : new CountTable(ofBefore);
         CountTable inRange =
-                withTrends ? population.session().sums(ofRange) : new CountTable(ofRange);
+                withTrends ? filteredTraces.session().sums(ofRange) : new CountTable(ofRange);
         requests = inRange.tracesBySteps();
         errorsOfAll = isSampled ? inRange.of(Kind.ERROR) : null;
         earlierRequests = earlier.tracesBySteps()[0];

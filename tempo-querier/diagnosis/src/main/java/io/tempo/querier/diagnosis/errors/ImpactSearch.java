@@ -30,11 +30,11 @@ final class ImpactSearch {
     private static final int DISTINCTIVE_IN_TEXT = 3;
     private static final int MAX_ROOTS = 5;
 
-    private final FilteredTraces population;
+    private final FilteredTraces filteredTraces;
     private final ErrorGroup group;
 
-    ImpactSearch(FilteredTraces population, ErrorGroup group) {
-        this.population = population;
+    ImpactSearch(FilteredTraces filteredTraces, ErrorGroup group) {
+        this.filteredTraces = filteredTraces;
         this.group = group;
     }
 
@@ -43,25 +43,26 @@ final class ImpactSearch {
         int size = ReadBudget.ATTRIBUTE_TRACES;
         LongStream errors = group.members().stream().mapToLong(ListMatchingTraces::hashOf);
         AttributeSampler.Picked failing =
-                new AttributeSampler(population).pick(ListMatchingTraces.Test.ERROR, errors, size);
-        List<WeightedTrace> hit = scaled(paths.search(failing, population.filter()));
+                new AttributeSampler(filteredTraces)
+                        .pick(ListMatchingTraces.Test.ERROR, errors, size);
+        List<WeightedTrace> hit = scaled(paths.search(failing, filteredTraces.filter()));
         // Take the other requests from all traces, since the filter often selects only failed
         // requests.
         List<Operation> roots =
                 group.roots().stream().limit(MAX_ROOTS).map(Map.Entry::getKey).toList();
         List<WeightedTrace> others =
                 paths.search(
-                        new AttributeSampler(population.everything())
+                        new AttributeSampler(filteredTraces.everything())
                                 .without(group.members())
                                 .withAny(roots, size),
-                        population.filter());
+                        filteredTraces.filter());
         List<ErrorImpact.Field> fields = FieldShares.compare(paths.fields(), hit, others);
         fields.sort(Comparator.comparing(field -> !field.distinctive()));
         SampleSize sample =
                 new SampleSize(hit.size(), described.requests(), described.requests() > hit.size());
         String text = text(described, sample, fields);
         return new ErrorImpact(
-                described, text, sample, SampleSize.of(others), fields, population.warnings());
+                described, text, sample, SampleSize.of(others), fields, filteredTraces.warnings());
     }
 
     /** Rescales the weights of a sample so that they add up to the group's number of requests. */
@@ -96,7 +97,7 @@ final class ImpactSearch {
         for (ErrorTally.Example example :
                 Stream.concat(firsts.stream(), rest.stream()).limit(EXAMPLES).toList()) {
             paths.add(
-                    population.session().trace(example.trace(), population.filter()),
+                    filteredTraces.session().trace(example.trace(), filteredTraces.filter()),
                     HexFormat.of().toHexDigits(example.spanId()));
         }
         return paths;

@@ -15,7 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Describes a slowdown, from the slow requests among the traces of its time. */
-record DelayDescriber(DetectedIncident detected, FilteredTraces population, IncidentText wording) {
+record DelayDescriber(
+        DetectedIncident detected, FilteredTraces filteredTraces, IncidentText wording) {
 
     /** Returns the findings; empty if none of the traces was slow. */
     Optional<Findings> describe(DelayAnomaly cause, boolean withAttributes)
@@ -68,7 +69,7 @@ record DelayDescriber(DetectedIncident detected, FilteredTraces population, Inci
                 expected += delay.slow().stored();
             }
         }
-        return SlowRequests.of(population, buckets, expected);
+        return SlowRequests.of(filteredTraces, buckets, expected);
     }
 
     private String title(DelayAnomaly measured) {
@@ -107,13 +108,13 @@ record DelayDescriber(DetectedIncident detected, FilteredTraces population, Inci
         List<ErrorImpact.Field> shared =
                 withAttributes && isSpanSlow
                         ? BadCalls.slowerThan(span.service(), span.operation(), slowMillis)
-                                .shared(population, span.example())
+                                .shared(filteredTraces, span.example())
                         : List.of();
         String affected =
                 isSpanSlow ? condition + " && duration > " + (long) slowMillis + "ms" : condition;
         return new Findings.Spans(
                 span.operation(),
-                population.filter().spans("{ " + condition + " }").query(),
+                filteredTraces.filter().spans("{ " + condition + " }").query(),
                 "{ " + affected + " }",
                 span.example(),
                 shared);

@@ -28,23 +28,23 @@ final class IncidentDescriber {
     private final RatedIncident rated;
     private final DetectedIncident detected;
     private final Fault fault;
-    private final FilteredTraces population;
+    private final FilteredTraces filteredTraces;
     private final Set<Detail> details;
     private final IncidentText wording;
     private final ErrorDescriber errors;
 
     /**
-     * Creates a describer. {@code population} must hold the queried traces in the time of the
+     * Creates a describer. {@code filteredTraces} must hold the queried traces in the time of the
      * incident, and count their errors.
      */
-    IncidentDescriber(RatedIncident rated, FilteredTraces population, Set<Detail> details) {
+    IncidentDescriber(RatedIncident rated, FilteredTraces filteredTraces, Set<Detail> details) {
         this.rated = rated;
         this.detected = rated.detected();
         this.fault = detected.fault();
-        this.population = population;
+        this.filteredTraces = filteredTraces;
         this.details = details;
         wording = IncidentText.of(detected);
-        errors = new ErrorDescriber(detected, population, wording);
+        errors = new ErrorDescriber(detected, filteredTraces, wording);
     }
 
     /** Returns the described incident; empty if it affected none of the queried traces. */
@@ -58,7 +58,7 @@ final class IncidentDescriber {
                 switch (detected.cause()) {
                     case ErrorAnomaly cause -> errors.describe(cause, withAttributes, messages);
                     case DelayAnomaly cause ->
-                            new DelayDescriber(detected, population, wording)
+                            new DelayDescriber(detected, filteredTraces, wording)
                                     .describe(cause, withAttributes);
                     case SilenceAnomaly cause ->
                             Optional.of(SilenceDescriber.describe(detected, cause, wording));

@@ -336,15 +336,15 @@ public final class Incidents {
         long end =
                 horizonAfter(back == wholeBack ? (long) STEPS_AFTER.getFirst() * stepSeconds : 0);
         DiagnosisFilter time = filter.during(start - back, end);
-        FilteredTraces population = FilteredTraces.of(session, time, time.seconds());
-        if (population.readPlan().samplesBlocks() || reader.isOverfull()) {
+        FilteredTraces filteredTraces = FilteredTraces.of(session, time, time.seconds());
+        if (filteredTraces.readPlan().samplesBlocks() || reader.isOverfull()) {
             // The series of a sample of blocks have gaps, in which nothing can be detected.
             warnings.add(
                     "The time range has too many traces to find incidents that stand out only among"
                             + " those of the query. Choose a shorter time to see all.");
             return;
         }
-        filtered = population;
+        filtered = filteredTraces;
         warnings.addAll(filtered.warnings());
         // Number the steps as in the search of all traces, so that the anomalies of both can be
         // compared.
@@ -373,7 +373,7 @@ public final class Incidents {
                 .isPresent()) {
             return Optional.empty();
         }
-        ReadWindow all = filtered.choice().window();
+        ReadWindow all = filtered.selectedTraces().window();
         double matches = filtered.unsplitTraces();
         ReadWindow sample = session.decide((planner, _) -> planner.routeSample(all, matches));
         if (sample.equals(all)) {
@@ -524,13 +524,11 @@ public final class Incidents {
         Comparison times =
                 one.isFailing() ? null : ComparedTimes.of(one, detections, this::isTooLong);
         Optional<Incident> incident =
-                new IncidentDescriber(rated, leastPopulationOf(one, limit), details)
-                        .incident(times);
+                new IncidentDescriber(rated, fewestTracesOf(one, limit), details).incident(times);
         if (incident.isEmpty() && silencing.contains(one)) {
             // A service that is down has no spans in the requests that fail because of it, so the
             // filter misses them. Use all traces instead.
-            return new IncidentDescriber(
-                            rated, populationOf(one, filter.everything(), limit), details)
+            return new IncidentDescriber(rated, tracesOf(one, filter.everything(), limit), details)
                     .incident(times);
         }
         return incident;
@@ -569,7 +567,7 @@ public final class Incidents {
      * requests have failed for as far back as was read and still do, only the queried range is
      * counted.
      */
-    private FilteredTraces populationOf(
+    private FilteredTraces tracesOf(
             DetectedIncident detected, DiagnosisFilter traces, SampleLimit limit)
             throws InterruptedException {
         long start =
@@ -598,21 +596,21 @@ public final class Incidents {
                 : FilteredTraces.of(session, own, limit, time.seconds(), CountKey.Kind.ERROR);
     }
 
-    /** As {@link #populationOf}, but errors are read from as few blocks as show them all. */
-    private FilteredTraces leastPopulationOf(DetectedIncident detected, SampleLimit limit)
+    /** As {@link #tracesOf}, but errors are read from as few blocks as show them all. */
+    private FilteredTraces fewestTracesOf(DetectedIncident detected, SampleLimit limit)
             throws InterruptedException {
         if (!(detected.cause() instanceof ErrorAnomaly) || limit.neighbours() > 0) {
-            return populationOf(detected, filter, limit);
+            return tracesOf(detected, filter, limit);
         }
         Predicate<CountKey> needed = errorsOf(detected.fault().anomalies());
-        FilteredTraces least = populationOf(detected, filter, limit.needing(needed));
+        FilteredTraces least = tracesOf(detected, filter, limit.needing(needed));
         if (!least.filter().isEverything()
                 || least.readPlan().sample().filter(BlockSample::isPartial).isEmpty()) {
             return least;
         }
         sampled++;
         // The errors for which a block was drawn may lie outside the incident's time.
-        return least.missesAny(needed) ? populationOf(detected, filter, limit) : least;
+        return least.missesAny(needed) ? tracesOf(detected, filter, limit) : least;
     }
 
     private ChangeReport compare(Comparison times, DetectedIncident detected, int incidents)

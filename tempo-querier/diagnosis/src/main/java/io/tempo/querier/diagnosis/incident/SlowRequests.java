@@ -103,7 +103,7 @@ public final class SlowRequests {
     }
 
     /**
-     * Finds the slow requests among a population's traces.
+     * Finds the slow requests among some traces.
      *
      * @param slowBuckets for each time series to test, the lowest duration bucket that counts as
      *     slow
@@ -111,15 +111,15 @@ public final class SlowRequests {
      *     read
      */
     public static SlowRequests of(
-            FilteredTraces population, Map<SeriesKey, Integer> slowBuckets, double expected)
+            FilteredTraces filteredTraces, Map<SeriesKey, Integer> slowBuckets, double expected)
             throws InterruptedException {
-        SlowRequests slow = new SlowRequests(population.session());
-        DiagnosisFilter time = population.filter();
+        SlowRequests slow = new SlowRequests(filteredTraces.session());
+        DiagnosisFilter time = filteredTraces.filter();
         SelectedTraces all =
                 time.isEverything()
                         ? SelectedTraces.ofAll(time.window(), KeyBloomFilter.NONE)
-                        : population.choice();
-        FactReader reader = population.reader();
+                        : filteredTraces.selectedTraces();
+        FactReader reader = filteredTraces.reader();
         FactPlan plan =
                 slow.session.plan(
                         (planner, sources) ->
@@ -130,10 +130,10 @@ public final class SlowRequests {
                                         !time.isEverything(),
                                         expected));
         slow.window = plan.window();
-        SelectedTraces choice = all.in(slow.window);
-        slow.isExact = plan.isExact(choice);
+        SelectedTraces selectedTraces = all.in(slow.window);
+        slow.isExact = plan.isExact(selectedTraces);
         reader.ask(
-                new ListSlowRequests(choice, slowBuckets),
+                new ListSlowRequests(selectedTraces, slowBuckets),
                 false,
                 (source, answer) -> slow.add(source, answer, plan.weightOf(source.id())));
         return slow;

@@ -9,7 +9,7 @@
  *   <li>{@code Fault} groups the anomalies that begin and end together in related services.
  *   <li>{@code RatedIncident} links the occurrences of a fault, and {@code SeverityRules} compares
  *       them with the day before.
- *   <li>{@code IncidentDescriber} reads the index rows of a fault's time, and describes the fault.
+ *   <li>{@code IncidentDescriber} reads the facts of a fault's time, and describes the fault.
  * </ol>
  */
 package io.tempo.querier.diagnosis.incident;

@@ -84,7 +84,8 @@ final class CallEdges {
     private Set<Ends> stopped(Map<Ends, List<CallGroup>> edges, long nowSeconds)
             throws InterruptedException {
         Set<Ends> stopped = new HashSet<>();
-        for (Outage outage : Outage.ongoingIn(source.population(), nowSeconds - ARRIVING_SECONDS)) {
+        for (Outage outage :
+                Outage.ongoingIn(source.filteredTraces(), nowSeconds - ARRIVING_SECONDS)) {
             List<CallGroup> since = source.callsSince(outage.startSeconds());
             since.removeIf(group -> !group.caller().equals(outage.service()));
             if (2 * count(since, group -> group.outcome() == SpanOutcome.FAILED) >= outage.failed()
@@ -125,7 +126,9 @@ final class CallEdges {
         Predicate<CallGroup> mayArrive = one -> one.outcome() == SpanOutcome.OK && isExternal(one);
         List<Ends> doubtful = new ArrayList<>(edges.keySet());
         doubtful.removeIf(ends -> !edges.get(ends).stream().allMatch(mayArrive));
-        if (doubtful.isEmpty() || start >= traces.endSeconds() || !source.population().isExact()) {
+        if (doubtful.isEmpty()
+                || start >= traces.endSeconds()
+                || !source.filteredTraces().isExact()) {
             return 0;
         }
         Map<Ends, List<CallGroup>> newest = byEnds(source.callsSince(start));
@@ -177,7 +180,7 @@ final class CallEdges {
                 stopped,
                 (double) CallGroup.p95(groups) / 1e6,
                 false,
-                source.population().marked().spans(sum(groups, _ -> true)).isEstimate(),
+                source.filteredTraces().marked().spans(sum(groups, _ -> true)).isEstimate(),
                 conditions.size() == 1
                         ? conditions.getFirst()
                         : "((" + String.join(") || (", conditions) + "))");

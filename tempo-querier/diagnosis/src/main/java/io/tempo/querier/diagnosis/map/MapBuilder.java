@@ -53,8 +53,8 @@ public final class MapBuilder {
      * nodes.
      */
     public void addCalls(Instant now) throws InterruptedException {
-        FilteredTraces population = source.population();
-        CallCounts counts = population.calls();
+        FilteredTraces filteredTraces = source.filteredTraces();
+        CallCounts counts = filteredTraces.calls();
         Map<String, Count> requests = new HashMap<>();
         Map<String, Count> failed = new HashMap<>();
         counts.groups()
@@ -81,7 +81,7 @@ public final class MapBuilder {
                     Node.serviceId(service),
                     requests.get(service).rounded(),
                     failed.get(service).rounded());
-            if (population.marked().spans(requests.get(service)).isEstimate()) {
+            if (filteredTraces.marked().spans(requests.get(service)).isEstimate()) {
                 estimated.add(Node.serviceId(service));
             }
         }
@@ -97,7 +97,7 @@ public final class MapBuilder {
                     "There are so many connections that latencies are rounded by up to %s."
                             .formatted(ReportNumbers.percent(counts.durationError())));
         }
-        if (!population.isExact() && traces.isEverything()) {
+        if (!filteredTraces.isExact() && traces.isEverything()) {
             addRare(calls);
         }
         edges.addAll(new CallEdges(source, traces).find(calls, now.getEpochSecond()));

@@ -31,7 +31,7 @@ final class MapSource {
     private final DiagnosisSession session;
     private final DiagnosisFilter traces;
     private final Set<String> warnings = new LinkedHashSet<>();
-    private FilteredTraces population;
+    private FilteredTraces filteredTraces;
 
     /** The traces in which {@link #examples} searches, which is always in the same time range. */
     private FilteredTraces searched;
@@ -42,16 +42,17 @@ final class MapSource {
     }
 
     /** Returns the traces that the map covers. */
-    FilteredTraces population() throws InterruptedException {
-        if (population == null) {
-            population = FilteredTraces.of(session, traces, Math.ceilDiv(traces.seconds(), STEPS));
+    FilteredTraces filteredTraces() throws InterruptedException {
+        if (filteredTraces == null) {
+            filteredTraces =
+                    FilteredTraces.of(session, traces, Math.ceilDiv(traces.seconds(), STEPS));
         }
-        return population;
+        return filteredTraces;
     }
 
     /** Returns the calls in the map's traces from the given Unix second on. */
     List<CallGroup> callsSince(long second) throws InterruptedException {
-        FilteredTraces since = population().during(second, traces.endSeconds());
+        FilteredTraces since = filteredTraces().during(second, traces.endSeconds());
         return session.releasing(() -> CallGroup.of(since.calls()));
     }
 
@@ -93,15 +94,15 @@ final class MapSource {
     List<TraceMatch> examples(
             DiagnosisFilter time, String service, String condition, String stages, int limit)
             throws InterruptedException {
-        if (time.isEverything() || population().isSmall()) {
+        if (time.isEverything() || filteredTraces().isSmall()) {
             return search(SpanQueries.where(time, condition, stages), limit);
         }
         if (searched == null) {
             searched =
-                    population().readPlan().samplesBlocks()
+                    filteredTraces().readPlan().samplesBlocks()
                             ? FilteredTraces.of(
                                     session, time, ReadBudget.SMALL_SAMPLE, time.seconds())
-                            : population();
+                            : filteredTraces();
         }
         return searched
                 .searchAmongThoseOf(
@@ -133,7 +134,7 @@ final class MapSource {
     List<String> warnings() throws InterruptedException {
         return Stream.concat(
                         warnings.stream(),
-                        (population == null ? session.unreadable() : population.warnings())
+                        (filteredTraces == null ? session.unreadable() : filteredTraces.warnings())
                                 .stream())
                 .distinct()
                 .toList();

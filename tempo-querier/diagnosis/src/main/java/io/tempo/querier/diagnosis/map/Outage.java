@@ -31,19 +31,19 @@ record Outage(String service, long startSeconds, double failed, double growth) {
     private static final int MAX_OUTAGES = 3;
 
     /**
-     * Returns up to {@link #MAX_OUTAGES} outages, the worst first, that began in the population's
-     * time range and still last at {@code settledSecond}. Later time steps are ignored.
+     * Returns up to {@link #MAX_OUTAGES} outages, the worst first, that began in the queried time
+     * range and still last at {@code settledSecond}. Later time steps are ignored.
      */
-    static List<Outage> ongoingIn(FilteredTraces population, long settledSecond)
+    static List<Outage> ongoingIn(FilteredTraces filteredTraces, long settledSecond)
             throws InterruptedException {
-        CountSpec spec = population.spec();
-        if (!population.isExact() || settledSecond < spec.startSecond()) {
+        CountSpec spec = filteredTraces.spec();
+        if (!filteredTraces.isExact() || settledSecond < spec.startSecond()) {
             return List.of();
         }
         int steps = (int) spec.stepOf(Math.min(settledSecond, spec.endSecond())) + 1;
         Map<String, double[]> requests = new HashMap<>();
         Map<String, double[]> failures = new HashMap<>();
-        for (var entry : population.operations().of(CountKey.Kind.ENTRY).entrySet()) {
+        for (var entry : filteredTraces.operations().of(CountKey.Kind.ENTRY).entrySet()) {
             double[] counts = Arrays.copyOf(entry.getValue().bySteps((int) spec.steps()), steps);
             requests.merge(entry.getKey().service(), counts, Outage::sum);
             if (entry.getKey().outcome() == Outcome.FAILED) {

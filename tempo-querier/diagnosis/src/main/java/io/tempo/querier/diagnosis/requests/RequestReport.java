@@ -3,8 +3,8 @@ package io.tempo.querier.diagnosis.requests;
 import java.util.List;
 
 /**
- * The requests of a selection, counted by start time and duration. A request is the root span of a
- * trace, or its topmost span if the root was never sent. Background work is left out.
+ * The requests that a filter selects, counted by start time and duration. A request is the root
+ * span of a trace, or its topmost span if the root was never sent. Background work is left out.
  *
  * @param failedRequests as in {@link io.tempo.querier.diagnosis.errors.ErrorReport}
  * @param requestsWithErrors the failed requests plus those with other errors, such as refused or

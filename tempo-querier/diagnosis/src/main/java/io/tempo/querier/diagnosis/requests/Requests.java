@@ -30,13 +30,13 @@ public final class Requests {
     public static RequestReport count(
             DiagnosisSession session, DiagnosisFilter filter, long stepSeconds)
             throws InterruptedException {
-        FilteredTraces population =
+        FilteredTraces filteredTraces =
                 FilteredTraces.of(session, filter, stepSeconds, Kind.REQUEST, Kind.ERROR)
                         .withoutErrorDetails();
-        MarkedCounts.Requests counts = population.marked().requests();
+        MarkedCounts.Requests counts = filteredTraces.marked().requests();
         Requests requests = new Requests();
         counts.strata().forEach(requests::add);
-        return requests.report(population, counts);
+        return requests.report(filteredTraces, counts);
     }
 
     private void add(CountKey key, CountHistogram histogram) {
@@ -53,7 +53,7 @@ public final class Requests {
                         });
     }
 
-    private RequestReport report(FilteredTraces population, MarkedCounts.Requests counted)
+    private RequestReport report(FilteredTraces filteredTraces, MarkedCounts.Requests counted)
             throws InterruptedException {
         Map<String, Boolean> estimated = new LinkedHashMap<>();
         estimated.put("requests", counted.total().isEstimate());
@@ -68,7 +68,7 @@ public final class Requests {
                     new RequestReport.Cell(
                             cell.getRowKey(), cell.getColumnKey(), counts[0], counts[1]));
         }
-        CountSpec spec = population.spec();
+        CountSpec spec = filteredTraces.spec();
         return new RequestReport(
                 counted.total().rounded(),
                 counted.failed().rounded(),
@@ -78,6 +78,6 @@ public final class Requests {
                 1000 * spec.startSecond(),
                 1000 * spec.stepSeconds(),
                 shown,
-                population.warnings());
+                filteredTraces.warnings());
     }
 }

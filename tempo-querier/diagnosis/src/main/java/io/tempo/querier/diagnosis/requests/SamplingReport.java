@@ -20,21 +20,21 @@ import io.tempo.querier.diagnosis.traces.FilteredTraces;
 public record SamplingReport(int traces, long withThreshold) {
     private static final int TRACES = 100;
 
-    /** Computes the report for a selection. */
+    /** Computes the report for the traces of a filter. */
     public static SamplingReport of(DiagnosisSession session, DiagnosisFilter filter)
             throws InterruptedException {
         CountTable traces;
         CountTable spans;
         double read = 1;
         if (filter.isEverything()) {
-            traces = session.sums(filter.plan(filter.seconds(), Kind.TRACE, Kind.ENTRY));
+            traces = session.sums(filter.countSpec(filter.seconds(), Kind.TRACE, Kind.ENTRY));
             spans = traces;
         } else {
-            FilteredTraces population =
+            FilteredTraces filteredTraces =
                     FilteredTraces.of(session, filter, filter.seconds(), Kind.TRACE);
-            traces = population.countTable();
-            spans = population.operations();
-            read = population.choice().weightOfSplit();
+            traces = filteredTraces.countTable();
+            spans = filteredTraces.operations();
+            read = filteredTraces.selectedTraces().weightOfSplit();
         }
         double least = 1.001 * read;
         int some = (int) Math.min(TRACES, traces.count(Kind.TRACE));

@@ -25,9 +25,9 @@ public record SettledReport(boolean busy, long endUnixMs) {
     private static final long BUSY_SPANS = 100_000;
 
     /**
-     * {@link #endUnixMs} lies this long before the arrival of the first span that has no summary
-     * yet. SDKs export every five seconds, and a diagnosis also reads a little beyond the end of
-     * its range.
+     * {@link #endUnixMs} lies this long before the arrival of the first span that has no facts yet.
+     * SDKs export every five seconds, and a diagnosis also reads a little beyond the end of its
+     * range.
      */
     private static final long EXPORT_MILLIS = 10_000;
 
@@ -40,7 +40,7 @@ public record SettledReport(boolean busy, long endUnixMs) {
      */
     private static final long STEP_MILLIS = 5_000;
 
-    /** Computes the report by asking how many of the spans in memory have no summaries yet. */
+    /** Computes the report by asking how many of the spans in memory have no facts yet. */
     public static SettledReport of(DiagnosisSession session) throws InterruptedException {
         long now = session.now().toEpochMilli();
         LongSummaryStatistics spans = new LongSummaryStatistics();

@@ -44,9 +44,9 @@ public final class AttributeSampler {
 
     private static final int TRACES_PER_PAGE = 128;
 
-    private final FilteredTraces population;
+    private final FilteredTraces filteredTraces;
     private final DiagnosisSession session;
-    private final SelectedTraces choice;
+    private final SelectedTraces selectedTraces;
 
     /** Null if each trace is read only from the source in which it was found. */
     private JoinedSplitTraces joined;
@@ -93,7 +93,7 @@ public final class AttributeSampler {
             return picks.stream().map(Pick::trace).toList();
         }
 
-        /** Returns this sample without the traces that also belong to another population. */
+        /** Returns this sample without the traces that another filter selects too. */
         public Picked without(FilteredTraces other) throws InterruptedException {
             Set<Long> shared =
                     new AttributeSampler(other).among(picks.stream().mapToLong(Pick::key));
@@ -129,19 +129,21 @@ public final class AttributeSampler {
     }
 
     /**
-     * Creates a sampler for a population. This puts together its traces that are stored in several
-     * blocks, if that has not happened yet.
+     * Creates a sampler for some traces. This joins those that are split, if that has not happened
+     * yet.
      */
-    public AttributeSampler(FilteredTraces population) throws InterruptedException {
-        this(population, population.reader().joined(), population.choice());
+    public AttributeSampler(FilteredTraces filteredTraces) throws InterruptedException {
+        this(filteredTraces, filteredTraces.reader().joined(), filteredTraces.selectedTraces());
     }
 
     private AttributeSampler(
-            FilteredTraces population, JoinedSplitTraces joined, SelectedTraces choice) {
-        this.population = population;
-        this.session = population.session();
+            FilteredTraces filteredTraces,
+            JoinedSplitTraces joined,
+            SelectedTraces selectedTraces) {
+        this.filteredTraces = filteredTraces;
+        this.session = filteredTraces.session();
         this.joined = joined;
-        this.choice = choice.undivided();
+        this.selectedTraces = selectedTraces.undivided();
     }
 
     /**
@@ -150,25 +152,29 @@ public final class AttributeSampler {
      * further block would cost a dictionary and a page of every column. Without a filter, this
      * needs no join of split traces.
      */
-    public static AttributeSampler ofSpans(FilteredTraces population) throws InterruptedException {
-        DiagnosisFilter filter = population.filter();
-        if (!isLarge(population)) {
-            return new AttributeSampler(population);
+    public static AttributeSampler ofSpans(FilteredTraces filteredTraces)
+            throws InterruptedException {
+        DiagnosisFilter filter = filteredTraces.filter();
+        if (!isLarge(filteredTraces)) {
+            return new AttributeSampler(filteredTraces);
         }
         ReadWindow window =
-                population.readPlan().window().during(filter.startSeconds(), filter.endSeconds());
+                filteredTraces
+                        .readPlan()
+                        .window()
+                        .during(filter.startSeconds(), filter.endSeconds());
         return new AttributeSampler(
-                population,
+                filteredTraces,
                 null,
                 filter.isEverything()
                         ? SelectedTraces.ofAll(window, KeyBloomFilter.NONE)
-                        : population.choice());
+                        : filteredTraces.selectedTraces());
     }
 
     /** Returns whether the time range has so many traces that few sampled ones share a page. */
-    public static boolean isLarge(FilteredTraces population) throws InterruptedException {
-        DiagnosisSession session = population.session();
-        return session.tracesIn(population.filter()) > session.budget().sampleTraces();
+    public static boolean isLarge(FilteredTraces filteredTraces) throws InterruptedException {
+        DiagnosisSession session = filteredTraces.session();
+        return session.tracesIn(filteredTraces.filter()) > session.budget().sampleTraces();
     }
 
     /** Makes this sampler skip the traces that have any of the given errors, and returns it. */
@@ -203,14 +209,15 @@ public final class AttributeSampler {
     public Picked pick(ListMatchingTraces.Test test, LongStream hashes, int limit)
             throws InterruptedException {
         HashIndex wanted = HashIndex.of(hashes);
-        ReadWindow exact = choice.window();
+        ReadWindow exact = selectedTraces.window();
         // The plan has no sources beyond its margin.
         long step =
                 Math.min(
                         Long.highestOneBit(
-                                population.filter().seconds() / ReadBudget.STABLE_RANGE_DIVISOR),
+                                filteredTraces.filter().seconds()
+                                        / ReadBudget.STABLE_RANGE_DIVISOR),
                         exact.marginSeconds());
-        if (isStable && step > 1 && isLarge(population)) {
+        if (isStable && step > 1 && isLarge(filteredTraces)) {
             ReadWindow rounded =
                     exact.during(
                             exact.startSecond() / step * step,
@@ -218,7 +225,7 @@ public final class AttributeSampler {
             Picked all =
                     draw(
                             new ListMatchingTraces(
-                                    choice.in(rounded),
+                                    selectedTraces.in(rounded),
                                     test,
                                     wanted,
                                     excluded,
@@ -228,7 +235,7 @@ public final class AttributeSampler {
                 return inside;
             }
         }
-        return draw(new ListMatchingTraces(choice, test, wanted, excluded, limit));
+        return draw(new ListMatchingTraces(selectedTraces, test, wanted, excluded, limit));
     }
 
     private Picked insideRange(Picked sample) throws InterruptedException {
@@ -239,19 +246,19 @@ public final class AttributeSampler {
         Set<Long> inside =
                 among(
                         sample.picks.stream().mapToLong(Pick::key),
-                        SelectedTraces.ofAll(choice.window(), KeyBloomFilter.NONE),
+                        SelectedTraces.ofAll(selectedTraces.window(), KeyBloomFilter.NONE),
                         source -> sources.contains(source.id()));
         return sample.where(one -> inside.contains(one.key));
     }
 
     /** Draws from as few partitions as fill the sample. */
     private Picked draw(ListMatchingTraces query) throws InterruptedException {
-        FactPlan plan = population.readPlan();
+        FactPlan plan = filteredTraces.readPlan();
         // The frontend adds split traces with errors from all partitions.
         boolean needsAll =
                 query.test() == ListMatchingTraces.Test.ERROR
                         || plan.samplesBlocks()
-                        || !isLarge(population);
+                        || !isLarge(filteredTraces);
         HashPrefix prefix = needsAll ? HashPrefix.ALL : HashPrefix.atLeast(0, plan.sources());
         while (true) {
             Drawn drawn = draw(query, prefix);
@@ -265,7 +272,7 @@ public final class AttributeSampler {
 
     private Drawn draw(ListMatchingTraces query, HashPrefix prefix) throws InterruptedException {
         int limit = query.limit();
-        FactPlan plan = population.readPlan();
+        FactPlan plan = filteredTraces.readPlan();
         List<SourceSlice> sources =
                 plan.sources().stream().filter(one -> prefix.shareOf(one) > 0).toList();
         List<SourceSlice> scopes =
@@ -281,18 +288,18 @@ public final class AttributeSampler {
         while (asked < scopes.size() && found.size() < limit) {
             // A few blocks of a sample of blocks could miss a burst, or have nothing else.
             int first =
-                    population.isSmall() || population.readPlan().samplesBlocks()
+                    filteredTraces.isSmall() || filteredTraces.readPlan().samplesBlocks()
                             ? scopes.size()
                             : ReadBudget.ATTRIBUTE_ROW_GROUPS;
             int end = Math.min(scopes.size(), Math.max(first, 4 * asked));
             List<Listed> lists = new ArrayList<>();
-            population
+            filteredTraces
                     .reader()
                     .ask(
                             query,
                             scopes.subList(asked, end),
                             (source, answer) -> lists.add(new Listed(source, answer.list())));
-            if (joined != null && population.reader().isJoinedInQueriers()) {
+            if (joined != null && filteredTraces.reader().isJoinedInQueriers()) {
                 HashIndex keys =
                         HashIndex.of(
                                 lists.stream()
@@ -300,8 +307,8 @@ public final class AttributeSampler {
                                         .filter(key -> joined.find(key) < 0));
                 joined =
                         joined.with(
-                                population.reader(),
-                                choice,
+                                filteredTraces.reader(),
+                                selectedTraces,
                                 new SelectSplitTraces.WithKeys(keys),
                                 keys.size());
             }
@@ -316,8 +323,8 @@ public final class AttributeSampler {
                 && found.size() < limit) {
             joined =
                     joined.with(
-                            population.reader(),
-                            choice,
+                            filteredTraces.reader(),
+                            selectedTraces,
                             new SelectSplitTraces.WithErrors(query.wanted(), excluded),
                             limit);
             addJoinedErrors(query, found);
@@ -325,7 +332,7 @@ public final class AttributeSampler {
         List<Pick> picks = new ArrayList<>();
         Set<Page> pages = new HashSet<>();
         int maxPages =
-                joined == null || !population.isSmall()
+                joined == null || !filteredTraces.isSmall()
                         ? ReadBudget.ATTRIBUTE_PAGES
                         : Integer.MAX_VALUE;
         for (Pick next :
@@ -339,7 +346,8 @@ public final class AttributeSampler {
             }
             picks.add(next);
         }
-        double unread = (double) scopes.size() / Math.max(1, asked) / choice.window().share();
+        double unread =
+                (double) scopes.size() / Math.max(1, asked) / selectedTraces.window().share();
         return new Drawn(
                 new Picked(
                         session,
@@ -385,7 +393,7 @@ public final class AttributeSampler {
                                 new Located(
                                         id, split == null ? List.of(source.id()) : split.sources()),
                                 samplingHash,
-                                population.readPlan().weightOf(source.id())
+                                filteredTraces.readPlan().weightOf(source.id())
                                         * Double.longBitsToDouble(
                                                 list.get(ListMatchingTraces.ADJUSTED_COUNT, row)),
                                 new Page(
@@ -415,10 +423,12 @@ public final class AttributeSampler {
     private void addJoinedErrors(ListMatchingTraces query, Map<Long, Pick> found) {
         for (int number = 0; number < joined.size() && found.size() < query.limit(); number++) {
             long key = joined.key(number);
-            if (joined.hasErrors(number) && choice.selects(key) && !found.containsKey(key)) {
+            if (joined.hasErrors(number)
+                    && selectedTraces.selects(key)
+                    && !found.containsKey(key)) {
                 JoinedTrace trace = joined.get(number);
-                double weight = population.readPlan().weightOf(trace);
-                if (weight > 0 && passes(query, trace) && trace.isIn(choice.window())) {
+                double weight = filteredTraces.readPlan().weightOf(trace);
+                if (weight > 0 && passes(query, trace) && trace.isIn(selectedTraces.window())) {
                     ErrorFact error = trace.errors().getFirst();
                     Located located = new Located(error.trace(), trace.sources());
                     found.put(
@@ -435,18 +445,17 @@ public final class AttributeSampler {
     }
 
     /**
-     * Returns those of the given trace keys (hashes of id and tenant) whose traces belong to the
-     * population.
+     * Returns those of the given trace keys (hashes of id and tenant) whose traces pass the filter.
      */
     public Set<Long> among(LongStream keys) throws InterruptedException {
-        return among(keys, choice, _ -> true);
+        return among(keys, selectedTraces, _ -> true);
     }
 
     private Set<Long> among(LongStream keys, SelectedTraces traces, Predicate<SourceSlice> sources)
             throws InterruptedException {
         HashIndex wanted = HashIndex.of(keys);
         Set<Long> found = new HashSet<>();
-        population
+        filteredTraces
                 .reader()
                 .ask(
                         new ListMatchingTraces(
@@ -455,7 +464,7 @@ public final class AttributeSampler {
                                 wanted,
                                 excluded,
                                 Math.max(1, wanted.size())),
-                        population.readPlan().rowGroups(traces.window(), false).stream()
+                        filteredTraces.readPlan().rowGroups(traces.window(), false).stream()
                                 .filter(sources)
                                 .toList(),
                         (source, answer) ->

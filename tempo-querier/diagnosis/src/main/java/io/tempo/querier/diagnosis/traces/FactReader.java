@@ -131,19 +131,19 @@ public final class FactReader {
     /**
      * As {@link #join}, for some of the split traces. A group without any needs no job.
      *
-     * @param selection gives the wanted orphans of a group
+     * @param wantedOrphans gives the wanted orphans of a group
      * @param queries gives the query of a group from all its orphans and the wanted ones
      */
     <R extends JoinResult> void joinSelected(
             ReadWindow window,
-            UnaryOperator<OrphanSpans> selection,
+            UnaryOperator<OrphanSpans> wantedOrphans,
             BiFunction<OrphanSpans, OrphanSpans, JoinQuery<R>> queries,
             BiConsumer<List<SourceSlice>, R> results)
             throws InterruptedException {
         join(
                 window,
                 group ->
-                        Optional.of(selection.apply(group))
+                        Optional.of(wantedOrphans.apply(group))
                                 .filter(wanted -> wanted.count() > 0)
                                 .map(wanted -> queries.apply(group, wanted)),
                 results);

@@ -67,14 +67,14 @@ public final class FilteredTraces {
                     + " all requests, weighted by the threshold in the trace state.";
 
     private final DiagnosisSession session;
-    private final DiagnosisFilter selection;
+    private final DiagnosisFilter filter;
     private final FactReader reader;
 
     /** The time range, its steps, and whether traces, requests or errors are to be counted. */
     private final CountSpec spec;
 
     /** Tells which traces pass the filter; null until the filter has been tested. */
-    private SelectedTraces choice;
+    private SelectedTraces selectedTraces;
 
     private boolean withErrorDetails = true;
     private TraceCounts counts;
@@ -85,41 +85,43 @@ public final class FilteredTraces {
 
     private FilteredTraces(
             DiagnosisSession session,
-            DiagnosisFilter selection,
+            DiagnosisFilter filter,
             FactReader reader,
             CountSpec spec,
-            SelectedTraces choice) {
+            SelectedTraces selectedTraces) {
         this.session = session;
-        this.selection = selection;
+        this.filter = filter;
         this.reader = reader;
         this.spec = spec;
-        this.choice = choice;
+        this.selectedTraces = selectedTraces;
     }
 
     /**
-     * Returns the population of a filter, to be counted in steps of {@code stepSeconds}.
+     * Returns the traces of a filter, to be counted in steps of {@code stepSeconds}.
      *
      * @param kinds which of the counts of traces, requests and errors the caller will ask for
      */
     public static FilteredTraces of(
-            DiagnosisSession session, DiagnosisFilter selection, long stepSeconds, Kind... kinds)
+            DiagnosisSession session, DiagnosisFilter filter, long stepSeconds, Kind... kinds)
             throws InterruptedException {
-        return of(session, selection, ReadBudget.SAMPLE, stepSeconds, kinds);
+        return of(session, filter, ReadBudget.SAMPLE, stepSeconds, kinds);
     }
 
-    /** As the other {@code of}, with another limit on the blocks that are read of a long range. */
+    /**
+     * Returns the traces of a filter, with another limit on the sample of blocks in a long range.
+     */
     public static FilteredTraces of(
             DiagnosisSession session,
-            DiagnosisFilter selection,
+            DiagnosisFilter filter,
             SampleLimit limit,
             long stepSeconds,
             Kind... kinds)
             throws InterruptedException {
-        FactRequest request = selection.request(limit);
+        FactRequest request = filter.request(limit);
         FactReader reader = session.read((planner, all) -> planner.facts(all, request));
         reader.plan().sample().ifPresent(sample -> session.keep(sample.memoryBytes()));
         return new FilteredTraces(
-                session, selection, reader, selection.plan(stepSeconds, kinds), null);
+                session, filter, reader, filter.countSpec(stepSeconds, kinds), null);
     }
 
     /**
@@ -130,18 +132,18 @@ public final class FilteredTraces {
             throws InterruptedException {
         FactReader reader = session.read((planner, all) -> planner.sketch(all, time.window()));
         return new FilteredTraces(
-                session, time.everything(), reader, time.plan(time.seconds()), null);
+                session, time.everything(), reader, time.countSpec(time.seconds()), null);
     }
 
     /**
-     * Returns the population of the same filter in another time range, counted in a single step. If
+     * Returns the traces of the same filter in another time range, counted in a single step. If
      * that range lies within this one, the work of testing the filter and of putting traces
      * together from several blocks is reused.
      */
     public FilteredTraces during(long start, long end, Kind... kinds) throws InterruptedException {
-        DiagnosisFilter part = selection.during(start, end);
-        if (start < selection.startSeconds()
-                || end > selection.endSeconds()
+        DiagnosisFilter part = filter.during(start, end);
+        if (start < filter.startSeconds()
+                || end > filter.endSeconds()
                 || readPlan().samplesBlocks()) {
             return of(
                     session,
@@ -151,14 +153,14 @@ public final class FilteredTraces {
                     kinds);
         }
         // Jobs would otherwise read this whole range again, as the surroundings of the part.
-        ReadWindow window = choice().window().during(start, end);
+        ReadWindow window = selectedTraces().window().during(start, end);
         long reach = ReadPlanner.marginOf(session.facts().sources(), window);
         return new FilteredTraces(
                 session,
                 part,
                 reader,
-                part.plan(part.seconds(), kinds),
-                choice().in(window.reachingAtMost(reach)));
+                part.countSpec(part.seconds(), kinds),
+                selectedTraces().in(window.reachingAtMost(reach)));
     }
 
     /**
@@ -179,11 +181,11 @@ public final class FilteredTraces {
         return page.isExact() ? Optional.of(page) : Optional.empty();
     }
 
-    /** Returns the population of the same time range without the filter. */
+    /** Returns the traces of the same time range without the filter. */
     public FilteredTraces everything() {
-        return selection.isEverything()
+        return filter.isEverything()
                 ? this
-                : new FilteredTraces(session, selection.everything(), reader, spec, null);
+                : new FilteredTraces(session, filter.everything(), reader, spec, null);
     }
 
     /**
@@ -191,12 +193,12 @@ public final class FilteredTraces {
      * which is faster.
      */
     public FilteredTraces withoutErrorDetails() {
-        FilteredTraces plain = new FilteredTraces(session, selection, reader, spec, choice);
+        FilteredTraces plain = new FilteredTraces(session, filter, reader, spec, selectedTraces);
         plain.withErrorDetails = false;
         return plain;
     }
 
-    /** Returns what runs queries on the sources of these traces. */
+    /** Returns the reader that runs queries on the sources of these traces. */
     public FactReader reader() {
         return reader;
     }
@@ -210,20 +212,20 @@ public final class FilteredTraces {
     private Coverage coverage() throws InterruptedException {
         return readPlan().samplesBlocks()
                 ? readPlan().coverage()
-                : readPlan().withShare(choice().window().share()).coverage();
+                : readPlan().withShare(selectedTraces().window().share()).coverage();
     }
 
-    /** Returns the session that runs this population's queries. */
+    /** Returns the session that runs the queries on these traces. */
     public DiagnosisSession session() {
         return session;
     }
 
-    /** Returns the time range and the filter that define this population. */
+    /** Returns the time range and the filter that select these traces. */
     public DiagnosisFilter filter() {
-        return selection;
+        return filter;
     }
 
-    /** Returns the time range and the steps in which this population is counted. */
+    /** Returns the time range and the steps in which these traces are counted. */
     public CountSpec spec() {
         return spec;
     }
@@ -232,20 +234,20 @@ public final class FilteredTraces {
      * Returns the traces that the filter selects, and tests the filter if that has not happened
      * yet.
      */
-    public SelectedTraces choice() throws InterruptedException {
-        if (choice == null && selection.isEverything()) {
-            choice = undecided();
-        } else if (choice == null) {
+    public SelectedTraces selectedTraces() throws InterruptedException {
+        if (selectedTraces == null && filter.isEverything()) {
+            selectedTraces = undecided();
+        } else if (selectedTraces == null) {
             counts();
         }
-        return choice;
+        return selectedTraces;
     }
 
     private SelectedTraces undecided() throws InterruptedException {
         OrphanListing listing = reader.listing();
         return new SelectedTraces(
-                listing.window().during(selection.startSeconds(), selection.endSeconds()),
-                selection.isEverything() ? "" : selection.query(),
+                listing.window().during(filter.startSeconds(), filter.endSeconds()),
+                filter.isEverything() ? "" : filter.query(),
                 listing.orphans().traces(),
                 new HashIndex(0),
                 1);
@@ -264,7 +266,7 @@ public final class FilteredTraces {
 
     /** Returns whether there is no filter, and only a share of each block's traces is read. */
     private boolean readsShareOfAllTraces() throws InterruptedException {
-        return selection.isEverything()
+        return filter.isEverything()
                 && !readPlan().samplesBlocks()
                 && !readPlan().window().onlyErrors()
                 && !isExact();
@@ -278,37 +280,41 @@ public final class FilteredTraces {
         // All errors of such a sample are counted separately, so it needs only the frequent ones.
         TraceCounts all = new TraceCounts(spec, errorBytes() / (readsShareOfAllTraces() ? 2 : 1));
         SelectedTraces whole = undecided();
-        SplitTraceFilter filter =
-                choice == null && !selection.isEverything()
-                        ? new SplitTraceFilter(selection, joined)
+        SplitTraceFilter splitFilter =
+                selectedTraces == null && !filter.isEverything()
+                        ? new SplitTraceFilter(filter, joined)
                         : null;
         CountTraces query =
-                filter == null
+                splitFilter == null
                         ? new CountTraces(whole, spec, List.of(), false, withErrorDetails)
-                        : filter.countQuery(whole, spec, withErrorDetails);
-        countWhole(query, filter, all);
-        choice = filter == null ? choice() : filter.decide(whole, session);
+                        : splitFilter.countQuery(whole, spec, withErrorDetails);
+        countWhole(query, splitFilter, all);
+        selectedTraces =
+                splitFilter == null ? selectedTraces() : splitFilter.decide(whole, session);
         if (!spec.kinds().isEmpty()) {
             addSplit(joined, all);
-            joined.countOthers(reader, choice, spec, withErrorDetails, all::add);
+            joined.countOthers(reader, selectedTraces, spec, withErrorDetails, all::add);
         }
         session.keep(all.memoryBytes());
         counts = all;
         return all;
     }
 
-    /** Adds the traces that lie in one source; {@code filter} is null unless it is to be tested. */
-    private void countWhole(CountTraces query, SplitTraceFilter filter, TraceCounts all)
+    /**
+     * Adds the traces that lie in one source; {@code splitFilter} is null unless it is to be
+     * tested.
+     */
+    private void countWhole(CountTraces query, SplitTraceFilter splitFilter, TraceCounts all)
             throws InterruptedException {
         reader.ask(
                 query,
-                filter != null,
+                splitFilter != null,
                 (source, answer) -> {
                     if (readPlan().weightOf(source.id()) > 0) {
                         all.add(answer, readPlan().expansionOf(source.id(), spec));
                     }
-                    if (filter != null) {
-                        filter.add(answer.list());
+                    if (splitFilter != null) {
+                        splitFilter.add(answer.list());
                     }
                     session.hold(all.memoryBytes());
                 });
@@ -322,9 +328,9 @@ public final class FilteredTraces {
                         .filter(
                                 trace ->
                                         joined.hasErrors(trace)
-                                                || (countsAll && joined.overlaps(trace, selection)))
-                        .filter(trace -> choice.selects(joined.key(trace)));
-        TraceCounts.JoinedCounter unscaled = all.counter(choice, withErrorDetails);
+                                                || (countsAll && joined.overlaps(trace, filter)))
+                        .filter(trace -> selectedTraces.selects(joined.key(trace)));
+        TraceCounts.JoinedCounter unscaled = all.counter(selectedTraces, withErrorDetails);
         Map<SourceId, IntStream.Builder> scaled = new LinkedHashMap<>();
         selected.forEach(
                 number -> {
@@ -343,14 +349,14 @@ public final class FilteredTraces {
                     TraceCounts own = new TraceCounts(spec, session.countBudget());
                     traces.build()
                             .mapToObj(joined::get)
-                            .forEach(own.counter(choice, withErrorDetails)::add);
+                            .forEach(own.counter(selectedTraces, withErrorDetails)::add);
                     all.add(own, readPlan().expansionOf(source, spec));
                 });
     }
 
     /** Returns whether all traces of the range were read, and the filter was tested on each. */
     public boolean isExact() throws InterruptedException {
-        return !readPlan().samplesBlocks() && readPlan().isExact(choice());
+        return !readPlan().samplesBlocks() && readPlan().isExact(selectedTraces());
     }
 
     /** Returns the counts that pages show, each of which says whether it is an estimate. */
@@ -404,7 +410,7 @@ public final class FilteredTraces {
             errorsOfAll = withPlanForErrors();
             errorsOfAll.errorBytes = errorBytes();
             errorsOfAll.counts().errors().correctBy(counts().errors());
-        } else if (readPlan().samplesBlocks() && selection.isEverything()) {
+        } else if (readPlan().samplesBlocks() && filter.isEverything()) {
             // Without details, errors are only compared with the sampled traces.
             errorsOfAll = withErrorDetails ? withPlanForErrors() : this;
             missingErrors = errorsOfAll.calibrateErrors();
@@ -418,7 +424,7 @@ public final class FilteredTraces {
     private FilteredTraces withPlanForErrors() throws InterruptedException {
         FactReader ofErrors = session.read((planner, _) -> planner.errors(readPlan()));
         FilteredTraces errors =
-                new FilteredTraces(session, selection, ofErrors, spec.of(Kind.ERROR), null);
+                new FilteredTraces(session, filter, ofErrors, spec.of(Kind.ERROR), null);
         errors.withErrorDetails = withErrorDetails;
         return errors;
     }
@@ -476,7 +482,7 @@ public final class FilteredTraces {
      * blocks have stored.
      */
     public CountTable operations() throws InterruptedException {
-        if (operations == null && selection.isEverything()) {
+        if (operations == null && filter.isEverything()) {
             operations = sums(spec.of(Kind.ENTRY, Kind.INNER));
         } else if (operations == null) {
             countSpans(true, false, KeyBloomFilter.NONE);
@@ -488,28 +494,28 @@ public final class FilteredTraces {
     public double unsplitTraces() throws InterruptedException {
         TraceCounts whole = new TraceCounts(spec.of(Kind.TRACE), session.countBudget());
         reader.ask(
-                new CountTraces(choice(), spec.of(Kind.TRACE), List.of(), false, false),
+                new CountTraces(selectedTraces(), spec.of(Kind.TRACE), List.of(), false, false),
                 false,
                 (_, answer) -> whole.add(answer));
         return whole.strata().traces();
     }
 
     /**
-     * Returns the time series of the population's routes, in steps of {@code stepSeconds}. If
+     * Returns the time series of the routes in these traces, in steps of {@code stepSeconds}. If
      * blocks are sampled, they have only the requests in these blocks.
      */
     public SeriesList routes(int stepSeconds) throws InterruptedException {
-        return routes(stepSeconds, choice().window());
+        return routes(stepSeconds, selectedTraces().window());
     }
 
     /**
-     * As the other {@code routes}, estimated from the traces of {@code sample}, which is the window
-     * of {@link #choice} with a smaller share.
+     * Estimates the time series of the routes from the traces of {@code sample}, which is the
+     * window of {@link #selectedTraces} with a smaller share.
      */
     public SeriesList routes(int stepSeconds, ReadWindow sample) throws InterruptedException {
         SeriesList routes = session.newSeriesList(stepSeconds);
         reader.ask(
-                new CountRoutes(choice().in(sample).undivided(), stepSeconds),
+                new CountRoutes(selectedTraces().in(sample).undivided(), stepSeconds),
                 false,
                 (_, answer) -> {
                     routes.add(answer.routes());
@@ -519,11 +525,10 @@ public final class FilteredTraces {
         return routes;
     }
 
-    /** Counts the calls between the population's services, and the requests to each service. */
+    /** Counts the calls between the services in these traces, and the requests to each service. */
     public CallCounts calls() throws InterruptedException {
         CallCounts calls =
-                countSpans(
-                        operations == null && !selection.isEverything(), true, KeyBloomFilter.NONE);
+                countSpans(operations == null && !filter.isEverything(), true, KeyBloomFilter.NONE);
         // Split traces with Zipkin's shared span ids, sidecars or Jaeger's weight need all spans.
         KeyBloomFilter withSharedIds = calls.sharedIdTraces();
         return withSharedIds.isEmpty() ? calls : countSpans(false, true, withSharedIds);
@@ -533,15 +538,15 @@ public final class FilteredTraces {
             boolean withOperations, boolean withCalls, KeyBloomFilter withSharedIds)
             throws InterruptedException {
         CountSpec kinds = withOperations ? spec.of(Kind.ENTRY, Kind.INNER) : spec.of();
-        SelectedTraces chosen = choice();
+        SelectedTraces selected = selectedTraces();
         KeyBloomFilter parents =
                 withCalls ? reader.listing().orphans().parents() : KeyBloomFilter.NONE;
         CountTable spans = new CountTable(kinds, session.countBudget());
         CallCounts calls = new CallCounts(session.countBudget());
-        CountSpans query = new CountSpans(chosen, kinds, withCalls, parents, withSharedIds);
+        CountSpans query = new CountSpans(selected, kinds, withCalls, parents, withSharedIds);
         if (reader.isJoinedInQueriers() && !parents.isEmpty()) {
             reader.join(
-                    chosen.window(),
+                    selected.window(),
                     orphans -> Optional.of(new CountCalls(orphans.narrow(query))),
                     (_, result) -> {
                         spans.add(result.spans());
@@ -578,7 +583,7 @@ public final class FilteredTraces {
         calls.addLinks(
                 new FragmentJoin(boundarySpans),
                 query.spec(),
-                source -> query.choice().weightOfSplit() * readPlan().weightOf(source));
+                source -> query.selectedTraces().weightOfSplit() * readPlan().weightOf(source));
     }
 
     /** Returns whether any of the traces counted so far was sampled before it was stored. */
@@ -587,10 +592,10 @@ public final class FilteredTraces {
                 operations != null
                         && hasThresholds(
                                 operations,
-                                selection.isEverything() ? 1 : choice().weightOfSplit());
+                                filter.isEverything() ? 1 : selectedTraces().weightOfSplit());
         return ofSpans
                 || (counts != null
-                        && (hasThresholds(counts.countTable(), choice.weightOfSplit())
+                        && (hasThresholds(counts.countTable(), selectedTraces.weightOfSplit())
                                 || (isExact() && counts.errors().isWeighted())));
     }
 
@@ -633,17 +638,18 @@ public final class FilteredTraces {
                     errorsOfAll == null ? sample : errorsOfAll.readPlan().sample().orElse(sample);
             warnings.add(
                     largest.warning(
-                            selection.isEverything()
+                            filter.isEverything()
                                     ? ", and from precomputed counts, which do not join split"
                                             + " traces"
                                     : ""));
         } else {
             coverage().warning().ifPresent(warnings::add);
         }
-        if (choice != null && choice.splitWeight() > 1) {
+        if (selectedTraces != null && selectedTraces.splitWeight() > 1) {
             warnings.add(
                     "The query relates spans, and was tested on only %s of the traces that are stored"
-                                    .formatted(ReportNumbers.percent(1 / choice.splitWeight()))
+                                    .formatted(
+                                            ReportNumbers.percent(1 / selectedTraces.splitWeight()))
                             + " in several blocks. The figures are estimates, and rare errors may"
                             + " be missing. Choose a shorter time to see all.");
         }
@@ -660,7 +666,7 @@ public final class FilteredTraces {
                             + " Counts that are marked may be too low, and a group of their size"
                             + " may be missing. Choose a shorter time or one service to see more.");
         }
-        Optional<String> duplicates = session.queries().duplicatesWarning(selection.nanos());
+        Optional<String> duplicates = session.queries().duplicatesWarning(filter.nanos());
         if (duplicates.isPresent()) {
             warnings.add(duplicates.get());
         } else if (!readPlan().samplesBlocks() && repeats() > 0) {

@@ -71,7 +71,7 @@ final class InnerBlocks {
             return exact;
         }
         return new CountTraces(
-                exact.choice().in(exact.window().ofAllTimes()),
+                exact.selectedTraces().in(exact.window().ofAllTimes()),
                 new CountSpec(first, last, 1, spec.kinds()),
                 exact.tests(),
                 exact.withIds(),
@@ -80,7 +80,7 @@ final class InnerBlocks {
 
     /** Returns false if a block has counted errors outside the range, since a clock was ahead. */
     static boolean serves(FactResult result, FactQuery exact) {
-        CountSpec counted = result.countTable().plan();
+        CountSpec counted = result.countTable().spec();
         return !(exact instanceof CountTraces count)
                 || counted.equals(count.spec())
                 || result.errors()

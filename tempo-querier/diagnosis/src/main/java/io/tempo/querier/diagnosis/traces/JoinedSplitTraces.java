@@ -116,13 +116,16 @@ final class JoinedSplitTraces implements Cacheable {
      * group. It may have others too.
      */
     JoinedSplitTraces with(
-            FactReader reader, SelectedTraces choice, SelectSplitTraces.Wanted wanted, int limit)
+            FactReader reader,
+            SelectedTraces selectedTraces,
+            SelectSplitTraces.Wanted wanted,
+            int limit)
             throws InterruptedException {
         if (!reader.isJoinedInQueriers()) {
             return this;
         }
         List<FragmentJoin.SourceRows> fragments = new ArrayList<>(join.sources());
-        fetch(reader, choice, wanted, limit, fragments);
+        fetch(reader, selectedTraces, wanted, limit, fragments);
         JoinedSplitTraces more =
                 new JoinedSplitTraces(listing, new FragmentJoin(fragments), maxJudgementBytes);
         more.judge(0);
@@ -134,7 +137,7 @@ final class JoinedSplitTraces implements Cacheable {
     /** Adds the fragments of wanted traces to a list, and returns whether there are more. */
     private boolean fetch(
             FactReader reader,
-            SelectedTraces choice,
+            SelectedTraces selectedTraces,
             SelectSplitTraces.Wanted wanted,
             int limit,
             List<FragmentJoin.SourceRows> fragments)
@@ -142,15 +145,15 @@ final class JoinedSplitTraces implements Cacheable {
         HashIndex held = keys();
         boolean[] isCut = {false};
         reader.<SelectSplitTraces.Result>joinSelected(
-                choice.window(),
+                selectedTraces.window(),
                 group ->
                         wanted instanceof SelectSplitTraces.WithKeys(HashIndex keys)
-                                ? selected(group, choice).among(keys)
-                                : selected(group, choice),
+                                ? selected(group, selectedTraces).among(keys)
+                                : selected(group, selectedTraces),
                 (group, orphans) ->
                         new SelectSplitTraces(
-                                orphans.fragmentsIn(choice.window()),
-                                orphans.selectionOfJoin(choice),
+                                orphans.fragmentsIn(selectedTraces.window()),
+                                orphans.selectionOfJoin(selectedTraces),
                                 held,
                                 wanted instanceof SelectSplitTraces.WithKeys(HashIndex keys)
                                         ? new SelectSplitTraces.WithKeys(group.narrow(keys))
@@ -169,14 +172,14 @@ final class JoinedSplitTraces implements Cacheable {
         return isCut[0];
     }
 
-    private static OrphanSpans selected(OrphanSpans group, SelectedTraces choice) {
-        return choice.filter().isEmpty() ? group : group.among(choice.selected());
+    private static OrphanSpans selected(OrphanSpans group, SelectedTraces selectedTraces) {
+        return selectedTraces.filter().isEmpty() ? group : group.among(selectedTraces.selected());
     }
 
     /** Has queriers count the selected split traces that this set lacks, if there are any. */
     void countOthers(
             FactReader reader,
-            SelectedTraces choice,
+            SelectedTraces selectedTraces,
             CountSpec spec,
             boolean withErrorDetails,
             Consumer<TraceCounts> counts)
@@ -186,12 +189,12 @@ final class JoinedSplitTraces implements Cacheable {
         }
         HashIndex held = keys();
         reader.<TraceCounts>joinSelected(
-                choice.window(),
-                group -> selected(group, choice),
+                selectedTraces.window(),
+                group -> selected(group, selectedTraces),
                 (_, orphans) ->
                         new CountSplitTraces(
-                                orphans.fragmentsIn(choice.window()),
-                                orphans.selectionOfJoin(choice),
+                                orphans.fragmentsIn(selectedTraces.window()),
+                                orphans.selectionOfJoin(selectedTraces),
                                 held,
                                 spec,
                                 withErrorDetails),

@@ -21,10 +21,10 @@ import java.util.function.Predicate;
  * each affect different counts. Not thread-safe.
  */
 public final class MarkedCounts {
-    private final FilteredTraces population;
+    private final FilteredTraces filteredTraces;
 
     /**
-     * The requests of a population.
+     * The requests among some traces.
      *
      * @param strata the requests by outcome, time step and duration
      * @param inCells the total again, marked if any cell of {@code strata} is an estimate
@@ -36,25 +36,25 @@ public final class MarkedCounts {
             Count failed,
             Count withErrors) {}
 
-    MarkedCounts(FilteredTraces population) {
-        this.population = population;
+    MarkedCounts(FilteredTraces filteredTraces) {
+        this.filteredTraces = filteredTraces;
     }
 
-    /** Returns the requests. The population must count requests and errors. */
+    /** Returns the requests. The traces must have been created to count requests and errors. */
     public Requests requests() throws InterruptedException {
         Map<CountKey, CountHistogram> strata =
-                new HashMap<>(population.countTable().of(Kind.REQUEST));
-        if (!population.isExact() && population.filter().isEverything()) {
+                new HashMap<>(filteredTraces.countTable().of(Kind.REQUEST));
+        if (!filteredTraces.isExact() && filteredTraces.filter().isEverything()) {
             // Blocks store counts of their root spans, so only the requests without a root are
             // estimated from the sample.
             strata.keySet().removeIf(stratum -> (stratum.variant() & CountKey.ROOTLESS) == 0);
-            strata.putAll(population.sums(population.spec().of(Kind.REQUEST)).tallies());
+            strata.putAll(filteredTraces.sums(filteredTraces.spec().of(Kind.REQUEST)).tallies());
         }
-        Count total = spans(sum(strata, _ -> true)).markedIf(population.mayLackRoots());
+        Count total = spans(sum(strata, _ -> true)).markedIf(filteredTraces.mayLackRoots());
         boolean hasGuesses =
                 strata.keySet().stream().anyMatch(one -> (one.variant() & CountKey.UNSURE) != 0);
         // Of a long range, the counts of requests are better than any sample of errors.
-        boolean isSampled = population.readPlan().samplesBlocks();
+        boolean isSampled = filteredTraces.readPlan().samplesBlocks();
         return new Requests(
                 strata,
                 total,
@@ -69,7 +69,8 @@ public final class MarkedCounts {
 
     private Count sum(Map<CountKey, CountHistogram> strata, Predicate<Outcome> wanted) {
         boolean isScaled =
-                population.readPlan().samplesBlocks() && !population.filter().isEverything();
+                filteredTraces.readPlan().samplesBlocks()
+                        && !filteredTraces.filter().isEverything();
         Count sum = Count.NONE;
         for (Map.Entry<CountKey, CountHistogram> one : strata.entrySet()) {
             double weight = one.getKey().adjustedCount();
@@ -83,10 +84,10 @@ public final class MarkedCounts {
 
     /** Returns the requests with errors whose outcome is one of the wanted ones. */
     public Count requestsWithErrors(Predicate<Outcome> wanted) throws InterruptedException {
-        return population
+        return filteredTraces
                 .errors()
                 .requests(wanted)
-                .markedIf(!isCertain(population) && !isCertain(population.ofErrors()));
+                .markedIf(!isCertain(filteredTraces) && !isCertain(filteredTraces.ofErrors()));
     }
 
     /**
@@ -96,16 +97,17 @@ public final class MarkedCounts {
      */
     public Count requestsWith(ErrorKey key, ErrorTally error, Collection<Operation> operations)
             throws InterruptedException {
-        boolean isDoubtful = population.errors().isFolded(key) || !isCertain(population.ofErrors());
+        boolean isDoubtful =
+                filteredTraces.errors().isFolded(key) || !isCertain(filteredTraces.ofErrors());
         for (Operation operation : operations) {
-            isDoubtful |= population.isUnsureOf(operation);
+            isDoubtful |= filteredTraces.isUnsureOf(operation);
         }
         return error.requests().markedIf(isDoubtful);
     }
 
-    /** Returns a sum of the population's spans or calls, with its mark. */
+    /** Returns a sum of the spans or calls, with its mark. */
     public Count spans(Count sum) throws InterruptedException {
-        return sum.markedIf(!isCertain(population));
+        return sum.markedIf(!isCertain(filteredTraces));
     }
 
     /** Returns whether all traces were read, and no duplicate spans were detected. */

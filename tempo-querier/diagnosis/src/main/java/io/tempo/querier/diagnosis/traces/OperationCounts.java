@@ -27,13 +27,13 @@ public final class OperationCounts {
     private final boolean areOriginsLumped;
 
     /**
-     * Counts the operations of a population. Services with too many operations to count separately
+     * Counts the operations in some traces. Services with too many operations to count separately
      * are left out.
      */
-    public OperationCounts(FilteredTraces population) throws InterruptedException {
-        population.operations().tallies().forEach(this::add);
+    public OperationCounts(FilteredTraces filteredTraces) throws InterruptedException {
+        filteredTraces.operations().tallies().forEach(this::add);
         counts.keySet().removeIf(spans -> !tellsApart(spans.service));
-        population
+        filteredTraces
                 .errors()
                 .tallies()
                 .forEach(
@@ -44,7 +44,7 @@ public final class OperationCounts {
                                     tally.requests().value(),
                                     Double::sum);
                         });
-        areOriginsLumped = population.errors().isCut();
+        areOriginsLumped = filteredTraces.errors().isCut();
     }
 
     private void add(CountKey stratum, CountHistogram histogram) {

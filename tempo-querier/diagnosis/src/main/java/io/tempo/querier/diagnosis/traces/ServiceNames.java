@@ -21,12 +21,12 @@ public final class ServiceNames {
      * namespace, it first looks up all services of the time range, so that short names are
      * unambiguous.
      */
-    public static UnaryOperator<String> of(FilteredTraces population, Set<String> named)
+    public static UnaryOperator<String> of(FilteredTraces filteredTraces, Set<String> named)
             throws InterruptedException {
         Set<String> services = new HashSet<>(named);
         if (services.stream().anyMatch(ServiceNamer::hasNamespace)) {
-            DiagnosisFilter range = population.filter();
-            CountTable all = population.sums(range.plan(range.seconds(), Kind.ENTRY));
+            DiagnosisFilter range = filteredTraces.filter();
+            CountTable all = filteredTraces.sums(range.countSpec(range.seconds(), Kind.ENTRY));
             all.tallies().keySet().forEach(entry -> services.add(entry.service()));
         }
         return ServiceNamer.shortener(services);

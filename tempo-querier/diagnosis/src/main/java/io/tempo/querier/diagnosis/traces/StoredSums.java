@@ -46,7 +46,7 @@ final class StoredSums {
         this.jobs = session.facts();
     }
 
-    /** Returns the counts of a plan to the second, with a job for each block. */
+    /** Returns the counts of a spec to the second, with a job for each block. */
     CountTable exactCounts(CountSpec spec) throws InterruptedException {
         CountTable all = new CountTable(spec, session.countBudget());
         addExactly(spec, all);
@@ -55,12 +55,12 @@ final class StoredSums {
     }
 
     /**
-     * Returns the counts of a plan from day files. The totals are those of {@link #exactCounts},
+     * Returns the counts of a spec from day files. The totals are those of {@link #exactCounts},
      * but a count can be in a step that is too early by less than a day file's step.
      */
     CountTable summedCounts(CountSpec spec) throws InterruptedException {
         CountTable all = new CountTable(spec, session.countBudget());
-        for (CountSpec stored : List.of(SummedFacts.REQUEST_PLAN, SummedFacts.SPAN_PLAN)) {
+        for (CountSpec stored : List.of(SummedFacts.REQUEST_SPEC, SummedFacts.SPAN_SPEC)) {
             if (!Collections.disjoint(stored.kinds(), spec.kinds())) {
                 addSummed(stored, all);
             }
@@ -71,14 +71,14 @@ final class StoredSums {
 
     private void addSummed(CountSpec stored, CountTable all) throws InterruptedException {
         long step = stored.stepSeconds();
-        long start = all.plan().startSecond();
-        long end = all.plan().endSecond() + 1;
+        long start = all.spec().startSecond();
+        long end = all.spec().endSecond() + 1;
         long from = Math.min(end, Math.ceilDiv(start, step) * step);
         long to = Math.max(from, end / step * step);
         if (from < to) {
             List<SourceSlice> rest =
                     readDayFiles(
-                            new SumsQuery.Counts(stored, all.plan(), from, to),
+                            new SumsQuery.Counts(stored, all.spec(), from, to),
                             ReadWindow.of(from, to - 1),
                             sum -> {
                                 all.add(sum.table());
@@ -94,7 +94,7 @@ final class StoredSums {
                     });
         }
         // The range begins and ends within a stored step.
-        Set<Kind> kinds = Sets.intersection(stored.kinds(), all.plan().kinds());
+        Set<Kind> kinds = Sets.intersection(stored.kinds(), all.spec().kinds());
         if (start < from) {
             addExactly(new CountSpec(start, from - 1, 1, kinds), all);
         }

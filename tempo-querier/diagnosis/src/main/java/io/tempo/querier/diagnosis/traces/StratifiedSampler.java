@@ -50,8 +50,8 @@ public final class StratifiedSampler {
     /** The memory for a span of the sample: its row, and its call in a tree. */
     private static final int SPAN_BYTES = 300;
 
-    private final FilteredTraces population;
-    private final SelectedTraces choice;
+    private final FilteredTraces filteredTraces;
+    private final SelectedTraces selectedTraces;
     private final JoinedSplitTraces joined;
     private final Map<Long, Double> counts;
     private final SamplingRates rates;
@@ -62,23 +62,23 @@ public final class StratifiedSampler {
             TraceId id, List<CallTreeBuilder.Fragment> fragments, Set<SourceId> sources) {}
 
     /**
-     * Computes the sampling rates for a population.
+     * Computes the sampling rates for some traces.
      *
      * @param favoured the {@linkplain StratumSizes#stratumOf ids} of errors that get {@link
      *     ReadBudget#TRACES_PER_ERROR} traces, however many other errors there are
      */
-    public StratifiedSampler(FilteredTraces population, Set<Long> favoured)
+    public StratifiedSampler(FilteredTraces filteredTraces, Set<Long> favoured)
             throws InterruptedException {
-        this.population = population;
-        this.counts = population.strata().byStratum();
-        this.choice = population.choice();
-        this.rates = ratesFor(population.strata(), favoured);
-        FactReader reader = population.reader();
+        this.filteredTraces = filteredTraces;
+        this.counts = filteredTraces.strata().byStratum();
+        this.selectedTraces = filteredTraces.selectedTraces();
+        this.rates = ratesFor(filteredTraces.strata(), favoured);
+        FactReader reader = filteredTraces.reader();
         JoinedSplitTraces known = reader.joined();
         this.sampled =
                 new SelectSplitTraces.Sampled(
-                        rates, population.spec(), known.listing().orphans().haveRandomIds());
-        this.joined = known.with(reader, choice, sampled, Integer.MAX_VALUE);
+                        rates, filteredTraces.spec(), known.listing().orphans().haveRandomIds());
+        this.joined = known.with(reader, selectedTraces, sampled, Integer.MAX_VALUE);
     }
 
     private SamplingRates ratesFor(StratumSizes all, Set<Long> favoured) {
@@ -86,7 +86,7 @@ public final class StratifiedSampler {
         long spans =
                 Math.min(
                         ReadBudget.MAX_SAMPLED_SPANS,
-                        population.session().sampleBudget() / SPAN_BYTES);
+                        filteredTraces.session().sampleBudget() / SPAN_BYTES);
         double fitting =
                 Math.max(
                         ReadBudget.MIN_SAMPLED_TRACES,
@@ -99,7 +99,7 @@ public final class StratifiedSampler {
                                                 traces,
                                                 ReadBudget.UNIFORM_TRACES
                                                         + 2 * ReadBudget.FURTHER_TRACES))
-                        / choice.window().share();
+                        / selectedTraces.window().share();
         double base = Math.min(ReadBudget.UNIFORM_TRACES, traces) * scale / traces;
         Map<Long, Double> byStratum =
                 new HashMap<>(
@@ -150,14 +150,14 @@ public final class StratifiedSampler {
         Map<Long, Drawn> drawn = new HashMap<>();
         long[] bytes = {0};
         HashIndex split = drawSplit();
-        population
+        filteredTraces
                 .reader()
                 .ask(
                         new SampleCallTrees(
                                 new SelectedTraces(
-                                        choice.window(),
-                                        choice.filter(),
-                                        choice.split(),
+                                        selectedTraces.window(),
+                                        selectedTraces.filter(),
+                                        selectedTraces.split(),
                                         new HashIndex(0),
                                         1),
                                 rates,
@@ -165,7 +165,7 @@ public final class StratifiedSampler {
                         split.size() > 0,
                         (source, answer) -> {
                             add(source, answer, drawn);
-                            population.session().hold(bytes[0] += answer.memoryBytes());
+                            filteredTraces.session().hold(bytes[0] += answer.memoryBytes());
                         });
         // Blocks that were read only for split traces have returned whole ones too.
         drawn.entrySet().removeIf(one -> blockWeightOf(one.getKey(), one.getValue()) == 0);
@@ -187,7 +187,7 @@ public final class StratifiedSampler {
                                     * match.details().adjustedCount()
                                     * blockWeightOf(key, one);
                     sample.add(new WeightedTrace(match, weight, key, List.copyOf(one.sources)));
-                    population.session().hold(bytes[0] += match.memoryBytes());
+                    filteredTraces.session().hold(bytes[0] += match.memoryBytes());
                 });
         sample.sort(Comparator.comparingDouble(one -> TraceOrder.shareUpTo(one.id())));
         return sample;
@@ -195,18 +195,18 @@ public final class StratifiedSampler {
 
     private double blockWeightOf(long key, Drawn trace) {
         return joined.find(key) < 0
-                ? population.readPlan().weightOf(trace.sources.iterator().next())
-                : population.readPlan().weightOf(joined.get(joined.find(key)));
+                ? filteredTraces.readPlan().weightOf(trace.sources.iterator().next())
+                : filteredTraces.readPlan().weightOf(joined.get(joined.find(key)));
     }
 
     private HashIndex drawSplit() {
         HashIndex keys = new HashIndex(0);
         for (int number = 0; number < joined.size(); number++) {
-            if (joined.overlaps(number, population.filter())
-                    && choice.selects(joined.key(number))) {
+            if (joined.overlaps(number, filteredTraces.filter())
+                    && selectedTraces.selects(joined.key(number))) {
                 JoinedTrace trace = joined.get(number);
-                if (population.readPlan().weightOf(trace) > 0
-                        && sampled.test(joined.key(number), trace, choice.window())) {
+                if (filteredTraces.readPlan().weightOf(trace) > 0
+                        && sampled.test(joined.key(number), trace, selectedTraces.window())) {
                     keys.add(joined.key(number));
                 }
             }
@@ -247,7 +247,7 @@ public final class StratifiedSampler {
         return Maps.transformValues(
                 strata,
                 stratum -> {
-                    double rate = rates.byStratum().get(stratum) * choice.window().share();
+                    double rate = rates.byStratum().get(stratum) * selectedTraces.window().share();
                     double count = stored.getOrDefault(stratum, 0.0);
                     return rate * count < RELIABLE_TRACES ? 1 / rate : count / drawn.count(stratum);
                 });

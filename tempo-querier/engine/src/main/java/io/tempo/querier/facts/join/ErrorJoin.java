@@ -215,7 +215,7 @@ final class ErrorJoin {
                 type.kind() == SpanKind.PRODUCER && !type.service().equals(span.type().service());
         boolean handsUp = span.reach() == ErrorAnalysis.Reach.TOP && !isMessage;
         // Whether a span passes on an error depends on the order and the texts of all its children.
-        // Only a call with its callee is simple enough for the rows.
+        // Only a call with its callee is simple enough for the facts.
         isSure &=
                 !type.hasError() || (above >= 0 && type.isOutgoing() && (!isMessage || below < 0));
         isCutWithinAService |= !type.isOutgoing() && hasErrorsBeside(orphan);
@@ -224,7 +224,7 @@ final class ErrorJoin {
             linkToOrigin(above, span, handsUp ? below : -1, dropped);
         } else if (handsUp) {
             // The child failed, but no error began in its parent. That is certain to be a handled
-            // error only if the parent explicitly reports success. The rows lack the text of a
+            // error only if the parent explicitly reports success. The facts lack the text of a
             // callee that only passed the error on, which may say that the request was cancelled.
             isSure &=
                     type.reportsSuccess()

@@ -39,7 +39,7 @@ public final class FragmentJoin {
     private final int[] rowOf;
 
     /**
-     * The summaries that one job has returned for traces that may have spans in other blocks too.
+     * The facts that one job has returned for traces that may have spans in other blocks too.
      *
      * @param source the key of the block, segment or partition that the job read
      * @param salt see {@link FactSource#salt}
@@ -61,7 +61,7 @@ public final class FragmentJoin {
         }
     }
 
-    /** Groups the rows of all job results by the trace that they belong to. */
+    /** Groups the fragments in all job results by the trace that they belong to. */
     public FragmentJoin(List<SourceRows> sources) {
         this.sources = List.copyOf(sources);
         int fragments = sources.stream().mapToInt(source -> source.facts.size()).sum();

@@ -66,8 +66,8 @@ final class LoggedErrorJoin {
     }
 
     /**
-     * Returns a handled error for an exception that was logged in a span. The summaries in the
-     * index lack the span's full id, so the error gets the id of the exception.
+     * Returns a handled error for an exception that was logged in a span. The facts in the index
+     * lack the span's full id, so the error gets the id of the exception.
      */
     private static ErrorFact handledIn(SpanDimensions span, ErrorFact logged) {
         TraceCause fields =

@@ -14,7 +14,8 @@ import java.util.List;
  */
 public interface CountedTrace {
     /**
-     * Returns the trace summaries of the row group that holds this trace's root (or topmost) span.
+     * Returns the facts of the traces in the row group that holds this trace's root (or topmost)
+     * span.
      */
     TraceFacts facts();
 

@@ -24,18 +24,17 @@ import java.util.Set;
  * IOException} if the block cannot be read. Not thread-safe.
  */
 public interface FactSource {
-    /** Returns a summary of each trace of this row group. */
+    /** Returns the facts of each trace of this row group. */
     TraceFacts traces() throws IOException;
 
     /**
-     * Returns only the summaries of the traces that have errors, which is faster than {@link
-     * #traces}.
+     * Returns only the facts of the traces that have errors, which is faster than {@link #traces}.
      */
     TraceFacts withErrors() throws IOException;
 
     /**
-     * Reads the summaries of the spans of the traces with the given row numbers, and passes them to
-     * a visitor. {@code pages} selects which of their fields are read; see {@link
+     * Reads the facts of the spans of the traces with the given row numbers, and passes them to a
+     * visitor. {@code pages} selects which of their fields are read; see {@link
      * RowGroupFacts#readSpans}.
      */
     void readSpans(BitSet traces, Set<SpanFacts.Page> pages, RowGroupFacts.SpanVisitor visitor)
@@ -77,8 +76,8 @@ public interface FactSource {
     long salt();
 
     /**
-     * If this row group is a batch of spans in memory whose summaries have not been built yet,
-     * returns that batch; otherwise empty.
+     * If this row group is a batch of spans in memory whose facts have not been built yet, returns
+     * that batch; otherwise empty.
      */
     Optional<SegmentSlice> unjudged();
 

@@ -30,14 +30,14 @@ public record SelectedTraces(
     }
 
     /**
-     * Returns this selection for a query that treats whole and split traces alike. Without a
-     * filter, its jobs then need no Bloom filter.
+     * Returns these traces for a query that treats whole and split traces alike. Without a filter,
+     * its jobs then need no Bloom filter.
      */
     public SelectedTraces undivided() {
         return filter.isEmpty() ? ofAll(window, KeyBloomFilter.NONE) : this;
     }
 
-    /** Returns this selection for some of the traces of its window. */
+    /** Returns those of these traces that a smaller window has. */
     public SelectedTraces in(ReadWindow part) {
         return new SelectedTraces(part, filter, split, selected, splitWeight);
     }
