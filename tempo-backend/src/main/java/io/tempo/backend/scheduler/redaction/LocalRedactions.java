@@ -68,7 +68,10 @@ public final class LocalRedactions {
 
     private static final class Progress {
         String mark;
-        Instant storedAt;
+
+        /** Null until the spans before the mark are stored. */
+        RecentSpans.Copies copies;
+
         boolean purged;
         Instant refreshed;
     }
@@ -92,17 +95,35 @@ public final class LocalRedactions {
             if (own.mark == null) {
                 own.mark = recent.mark(redaction.tenant());
             }
-            if (own.storedAt == null && recent.areStored(redaction.tenant(), own.mark)) {
-                own.storedAt = context.clocks().now();
+            if (own.copies == null && recent.areStored(redaction.tenant(), own.mark)) {
+                own.copies = recent.copies(redaction.tenant());
             }
-            if (own.storedAt != null && !own.purged && redaction.hidden() != null) {
-                obstacle = recent.purge(redaction.tenant(), own.storedAt).orElse(null);
+            if (own.copies != null && !own.purged && redaction.hidden() != null) {
+                obstacle = own.copies.purge().orElse(null);
                 own.purged = obstacle == null;
             }
         } catch (IOException e) {
             obstacle = String.valueOf(FileFailure.describe(e));
         }
-        return new Report(own.storedAt != null, own.refreshed, own.purged, obstacle);
+        return new Report(own.copies != null, own.refreshed, own.purged, obstacle);
+    }
+
+    /**
+     * Extends the purge to the blocks that were stored since, which the redaction rewrites too.
+     * Only the lease holder knows that the other processes will refresh their block lists
+     * afterwards.
+     */
+    void addLaterCopies(Redaction redaction) throws IOException {
+        Progress own = progress.get(redaction.id());
+        if (own.copies != null) {
+            own.copies = context.recent().copies(redaction.tenant());
+            own.purged = false;
+        }
+    }
+
+    /** The mark of a redaction's recent spans; empty until {@link #advance} has got one. */
+    Optional<String> mark(Redaction redaction) {
+        return Optional.ofNullable(progress.get(redaction.id())).map(own -> own.mark);
     }
 
     /** Adds this process to the shared state, if it is not there. */

@@ -27,7 +27,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -64,10 +66,16 @@ public final class RedactionRun {
     /** Blocks that the current step is done with: searched, counted, or without the traces. */
     private final Set<UUID> clean = ConcurrentHashMap.newKeySet();
 
+    /** Never complete without {@code keepLaterSpans}. */
+    private final EarlierBlocks earlier;
+
     /** Whether the block list was refreshed after all recent spans were stored. */
     private volatile boolean settled;
 
     private long settledAt;
+
+    /** Null until the recent spans are marked. */
+    private AwaitedLiveStores liveStores;
 
     /** The {@link Redaction#rewritten} that the next two fields belong to. */
     private Instant round;
@@ -91,13 +99,33 @@ public final class RedactionRun {
             BlockListRefresh refresh,
             JobLock jobLock) {}
 
-    public RedactionRun(Parts parts, Redaction redaction, TraceSelector traces) {
+    RedactionRun(Parts parts, Redaction redaction, TraceSelector traces) throws IOException {
         this.parts = parts;
         this.stateStore = parts.stateStore();
         this.context = parts.context();
         this.id = redaction.id();
         this.tenant = redaction.tenant();
         this.traces = traces;
+        this.earlier = new EarlierBlocks(context.store().objects(), redaction);
+        if (traces.keepLaterSpans()) {
+            earlier.load();
+            if (redaction.hidden() != null && !earlier.isComplete()) {
+                // Version 0.10 has hidden the traces, and has kept the live blocks since.
+                Set<UUID> live = new HashSet<>();
+                context.blocks().blocks(tenant).live().forEach(block -> live.add(block.blockId()));
+                earlier.addAll(context.blocks().blocks(tenant), live);
+                earlier.store();
+            }
+        }
+    }
+
+    /** A block has replaced others; it is clean if all of them were. */
+    void replaced(Collection<UUID> inputs, UUID output) {
+        if (clean.containsAll(inputs)) {
+            clean.add(output);
+        } else if (!clean.contains(output)) {
+            earlier.merged(inputs.stream().filter(id -> !clean.contains(id)).toList(), output);
+        }
     }
 
     Set<UUID> clean() {
@@ -110,14 +138,13 @@ public final class RedactionRun {
 
     /** The next block that needs a job; empty if there is none for now. */
     Optional<BlockMeta> nextBlock(Redaction redaction, Set<UUID> excluded) throws IOException {
-        if (keepsNewBlocks(redaction)) {
-            return Optional.empty();
-        }
         // Queries are about whole traces, and counts must be complete.
         if (redaction.erased() || (!settled && (isSearching(redaction) || redaction.dryRun()))) {
             return Optional.empty();
         }
-        return unexamined().stream().filter(b -> !excluded.contains(b.blockId())).findFirst();
+        return unexamined().stream()
+                .filter(b -> !excluded.contains(b.blockId()) && !earlier.isLater(b.blockId()))
+                .findFirst();
     }
 
     /** The job that a block needs in the current step. */
@@ -145,7 +172,11 @@ public final class RedactionRun {
      * @return the obstacle, for operators; empty while the redaction makes progress
      */
     Optional<String> advance(Redaction redaction) throws IOException {
+        if (earlier.isComplete()) {
+            earlier.store(); // a merge may have added a block
+        }
         Report own = parts.local().advance(redaction);
+        watchLiveStores(redaction);
         Optional<String> obstacle = settle(redaction, own);
         skipUnaffected(redaction);
         if (obstacle.isPresent()) {
@@ -156,6 +187,9 @@ public final class RedactionRun {
         if (!missing.isEmpty()) {
             // Other processes may know the missing blocks, and find the traces there.
             return Optional.of(describe(missing));
+        }
+        if (examined) {
+            noteEarlierBlocks();
         }
         if (context.settings().monolithic() && (examined || redaction.rewritten() != null)) {
             deleteBlocksWithoutSuccessor();
@@ -168,6 +202,18 @@ public final class RedactionRun {
         return redaction.hidden() == null || redaction.rewritten() == null
                 ? hide(redaction)
                 : erase(redaction, own);
+    }
+
+    private void watchLiveStores(Redaction redaction) {
+        Optional<String> mark = parts.local().mark(redaction);
+        if (mark.isPresent() && !redaction.dryRun()) {
+            if (liveStores == null) {
+                liveStores =
+                        new AwaitedLiveStores(
+                                context.recent().holders(mark.get()), context.clocks());
+            }
+            liveStores.look();
+        }
     }
 
     static String describe(List<String> missing) {
@@ -195,15 +241,17 @@ public final class RedactionRun {
     /** Blocks that cannot have the traces, by their times and bloom filters, need no job. */
     private void skipUnaffected(Redaction redaction) throws IOException {
         for (BlockMeta block : unexamined()) {
-            if (keepsNewBlocks(redaction) || !mayHave(block, redaction)) {
+            if (earlier.isLater(block.blockId()) || !mayHave(block, redaction)) {
                 clean.add(block.blockId());
             }
         }
     }
 
-    /** Once the traces are hidden, any span of theirs in a live block has arrived later. */
-    private boolean keepsNewBlocks(Redaction redaction) {
-        return traces.keepLaterSpans() && redaction.hidden() != null;
+    /** Called while all live blocks are clean, and before replaced ones may be deleted. */
+    private void noteEarlierBlocks() {
+        if (traces.keepLaterSpans() && !earlier.isComplete()) {
+            earlier.addAll(context.blocks().blocks(tenant), clean);
+        }
     }
 
     private boolean mayHave(BlockMeta block, Redaction redaction) {
@@ -274,6 +322,7 @@ public final class RedactionRun {
             if (obstacle.isPresent()) {
                 return obstacle;
             }
+            parts.local().addLaterCopies(redaction);
             parts.refresh().run(); // writes the tenant index that other processes read
             change(r -> r.rewrittenAt(context.clocks().now()));
             return Optional.empty();
@@ -292,6 +341,9 @@ public final class RedactionRun {
                                 report -> round.equals(report.refreshed()),
                                 "refreshed its block list");
         if (obstacle.isEmpty()) {
+            if (traces.keepLaterSpans()) {
+                earlier.store();
+            }
             change(r -> round.equals(r.rewritten()) ? r.hiddenAt(context.clocks().now()) : r);
             LOG.info("redaction {}: queries no longer find the traces", id);
         }
@@ -323,11 +375,9 @@ public final class RedactionRun {
         if (leftovers == null) {
             leftovers = new RedactionLeftovers(context, parts.deleter(), tenant);
         }
-        Duration wait = context.settings().liveStoreCopies();
-        if (!context.clocks().hasPassed(wait, settledAt)) {
-            return Optional.of(
-                    "live-stores delete their copies within %s, mostly live_store.complete_block_timeout"
-                            .formatted(GoDuration.format(wait)));
+        Optional<String> inLiveStores = awaitLiveStores(redaction);
+        if (inLiveStores.isPresent()) {
+            return inLiveStores;
         }
         Optional<String> inStore = leftovers.delete(clean);
         Optional<String> elsewhere =
@@ -341,6 +391,31 @@ public final class RedactionRun {
             change(r -> round.equals(r.rewritten()) ? r.asErased() : r);
         }
         return obstacle;
+    }
+
+    private Optional<String> awaitLiveStores(Redaction redaction) throws IOException {
+        // Live-stores of version 0.10 report nothing, and one that starts reads this far back.
+        Duration wait = context.settings().liveStoreCopies();
+        boolean hasWaited = context.clocks().hasPassed(wait, settledAt);
+        Optional<String> obstacle = liveStores.obstacle(hasWaited);
+        if (obstacle.isPresent()) {
+            return obstacle;
+        }
+        if (!hasWaited) {
+            return Optional.of(
+                    "live-stores delete their copies within %s, mostly live_store.complete_block_timeout"
+                            .formatted(GoDuration.format(wait)));
+        }
+        for (String name : liveStores.lost()) {
+            String warning =
+                    "live-store %s did not answer, so its disk was not covered; it deletes its copies when it runs again"
+                            .formatted(name);
+            if (redaction.warning() == null || !redaction.warning().contains(warning)) {
+                change(r -> r.withWarning(warning));
+                LOG.warn("redaction {}: {}", id, warning);
+            }
+        }
+        return Optional.empty();
     }
 
     private void change(UnaryOperator<Redaction> change) throws IOException {
