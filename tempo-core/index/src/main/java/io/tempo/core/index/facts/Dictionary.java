@@ -80,7 +80,7 @@ final class Dictionary {
     private final PackedColumns spanTypes;
 
     /**
-     * The decoded entries take many times the size of the rows, and a query can hold the rows of
+     * The decoded entries take many times the size of the facts, and a query can hold the facts of
      * hundreds of row groups. So only a running job reserves their {@link #decodedBytes}, and they
      * are kept only until the next garbage collection. This needs no lock: two threads may decode
      * the same entry, which is harmless because it is immutable.

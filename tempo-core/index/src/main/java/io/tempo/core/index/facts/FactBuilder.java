@@ -37,18 +37,18 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Builds the rows of one table of spans: the per-trace, per-error and per-span summaries that the
+ * Builds the facts of one table of spans: the few numbers for each trace, error and span that the
  * diagnosis counts. A span costs only a few array look-ups. Outcomes are worked out, and texts are
  * read, only for traces with errors. Not thread-safe.
  *
- * <p>{@link LoggedExceptions} count as errors of the spans that logged them, and get no span rows.
- * If that span is not in the table, the exception gets an error row and a {@link BoundarySpan}, so
- * that a query can attach it to the span in another block.
+ * <p>{@link LoggedExceptions} count as errors of the spans that logged them, and do not count as
+ * spans. If that span is not in the table, the exception gets an error row and a {@link
+ * BoundarySpan}, so that a query can attach it to the span in another block.
  */
 final class FactBuilder {
     /**
-     * The summaries of spans are stored in chunks of about this many spans. A chunk ends with the
-     * trace in which it reaches this number.
+     * The facts of spans are stored in chunks of about this many spans. A chunk ends with the trace
+     * in which it reaches this number.
      */
     private static final int CHUNK_SPANS = 4096;
 

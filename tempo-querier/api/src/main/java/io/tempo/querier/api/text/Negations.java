@@ -17,8 +17,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The terms of a typed text that leave out whole traces: {@code -word}, {@code !word}, {@code NOT
- * word}, these before a phrase, a comparison or parentheses, and {@code name!=value}.
+ * Finds the terms in a typed text that exclude whole traces. These are {@code name!=value}, and a
+ * word, phrase, comparison or parenthesis that follows {@code -}, {@code !} or {@code NOT}.
  *
  * @param conditions in TraceQL; a trace is left out if one of its spans meets one of them
  * @param rest the text without these terms

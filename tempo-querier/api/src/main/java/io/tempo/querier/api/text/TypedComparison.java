@@ -15,7 +15,10 @@ import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** {@code key=value} as users type it: without scope, quotes or unit, and with Jaeger's keys. */
+/**
+ * Converts a comparison such as {@code key=value} to TraceQL. Users type it without a scope, quotes
+ * or unit, and may use Jaeger's keys.
+ */
 record TypedComparison(String key, String operator, String value) {
 
     /** A regular expression for a string of TraceQL. */

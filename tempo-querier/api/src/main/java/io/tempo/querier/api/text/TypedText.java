@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The query for a text of words and {@code key=value}. A comparison is a condition if its key is a
- * field or resembles one. All else, and all of an SQL statement, is searched as words. {@link
- * Negations} leave out whole traces.
+ * Converts a text of words and {@code key=value} terms to TraceQL. A comparison becomes a condition
+ * if its key is a field or resembles one. Everything else is searched for as words, and so is a
+ * whole SQL statement. {@link Negations} exclude whole traces.
  *
  * @param notes where the query may not be what the user expects
  */

@@ -30,7 +30,7 @@ final class ErrorDescriber {
     private static final double CONFIRMED_SHARE = 0.2;
 
     private final DetectedIncident detected;
-    private final FilteredTraces population;
+    private final FilteredTraces filteredTraces;
     private final IncidentText wording;
 
     /**
@@ -40,9 +40,9 @@ final class ErrorDescriber {
 
     private Set<String> groupIds = Set.of();
 
-    ErrorDescriber(DetectedIncident detected, FilteredTraces population, IncidentText wording) {
+    ErrorDescriber(DetectedIncident detected, FilteredTraces filteredTraces, IncidentText wording) {
         this.detected = detected;
-        this.population = population;
+        this.filteredTraces = filteredTraces;
         this.wording = wording;
     }
 
@@ -68,7 +68,7 @@ final class ErrorDescriber {
         double detectedRequests =
                 cause.extraRequests() / Math.max(1, cause.inside().bad().meanCalls());
         if (requests == 0
-                || (population.filter().isEverything()
+                || (filteredTraces.filter().isEverything()
                         && !detected.isOngoing()
                         && requests < CONFIRMED_SHARE * detectedRequests)) {
             return Optional.empty();
@@ -142,7 +142,7 @@ final class ErrorDescriber {
                 example,
                 withAttributes
                         ? BadCalls.failed(cause.subject().service(), group.operation())
-                                .shared(population, example)
+                                .shared(filteredTraces, example)
                         : List.of());
     }
 
@@ -169,7 +169,7 @@ final class ErrorDescriber {
     private List<ErrorReport.Group> errorGroups() throws InterruptedException {
         if (errorGroups == null) {
             errorGroups =
-                    ErrorGroups.groupsOf(population).stream()
+                    ErrorGroups.groupsOf(filteredTraces).stream()
                             .filter(group -> !group.noise())
                             .toList();
             groupIds =
@@ -192,7 +192,7 @@ final class ErrorDescriber {
                         .filter(group -> isOf(group, anomaly.subject()))
                         .mapToLong(ErrorReport.Group::requests)
                         .sum();
-        DiagnosisFilter time = population.filter();
+        DiagnosisFilter time = filteredTraces.filter();
         if (confirmed == 0
                 || groupIds.contains(anomaly.subject().error())
                 || !time.isEverything()) {

@@ -28,7 +28,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * A trace that is stored in several blocks or segments, put together from the summaries in their
+ * A trace that is stored in several blocks or segments, put together from the facts in their
  * indexes.
  *
  * @param fragments the part of the trace in each block; the one with the root (or topmost) span
@@ -50,7 +50,7 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
                 new Judgement(Outcome.NO_ERRORS, List.of(), true, true);
 
         /**
-         * Finds the outcome of a trace with errors by combining the summaries that {@link
+         * Finds the outcome of a trace with errors by combining the facts that {@link
          * ReadFragments} has fetched from each of its blocks.
          *
          * @param onlyErrors whether the blocks in which the trace has no error were left out
@@ -107,7 +107,7 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
         }
     }
 
-    /** Returns the trace of all its fragments, with the outcome that follows from their rows. */
+    /** Returns the trace of all its fragments, with the outcome that follows from their facts. */
     public static JoinedTrace of(List<FragmentJoin.Fragment> fragments) {
         boolean hasErrors = fragments.stream().anyMatch(one -> one.facts().hasErrors(one.row()));
         return new JoinedTrace(

@@ -28,8 +28,7 @@ import java.util.Queue;
 import java.util.stream.IntStream;
 
 /**
- * Builds the call tree of a sampled trace from its span rows (the per-span summaries in a block's
- * index).
+ * Builds the call tree of a sampled trace from the facts of its spans.
  *
  * <p>Spans with the same operation on the same path from the root are added up. For example, a loop
  * that runs one SQL query 50 times becomes one entry (a {@link TraceCall}) with a count of 50.
@@ -52,8 +51,8 @@ public final class CallTreeBuilder {
 
     /**
      * The spans that a sampled trace has in one block, or in one batch of recent data. Row {@code
-     * row} of {@code facts} has a summary of these spans, and the spans themselves begin at index
-     * {@code firstSpan} of {@code spans}.
+     * row} of {@code facts} describes their trace, and the spans themselves begin at index {@code
+     * firstSpan} of {@code spans}.
      */
     public record Fragment(TraceFacts facts, int row, SpanFacts spans, int firstSpan) {
         /** Returns these spans as a whole trace, for a trace that has no spans in other blocks. */
