@@ -6,13 +6,8 @@ import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.jobs.JobFailed;
 import io.tempo.core.jobs.JobFailureKind;
-import io.tempo.core.model.TenantId;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.querier.frontend.FrontendKit;
-import io.tempo.querier.job.Job;
-import io.tempo.querier.job.Scope;
-import io.tempo.querier.job.StoredBlocks;
-import io.tempo.querier.job.Task;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -127,13 +122,6 @@ final class SharedJobsTest extends LiveStoresFixture {
     void anOlderVersionsSplitAsksForAJobForEachPartition() {
         JobFailed older = JobFailed.newBuilder().setKind(JobFailureKind.SPLIT).build();
         assertThat(AnswerCodec.split(older).partitionsPerJob()).isOne();
-    }
-
-    private static Job jobOn(Integer... partitions) {
-        return new Job.Lookup(
-                TenantId.SINGLE_TENANT,
-                new Task.FindTraces(List.of()),
-                new Scope.Partitions(List.of(partitions), StoredBlocks.NONE));
     }
 
     @Test
