@@ -7,14 +7,14 @@ import io.tempo.querier.facts.join.JoinedTrace;
 import io.tempo.querier.facts.scan.SelectedTraces;
 
 /**
- * Joins and counts the selected split traces.
+ * A step of a join in a querier. It joins the selected split traces, and counts them.
  *
  * @param skipped the keys of the traces that the query-frontend counts itself
  * @param withErrorDetails see {@link CountTraces#withErrorDetails}
  */
 public record CountSplitTraces(
         ReadFragments ofSources,
-        SelectedTraces choice,
+        SelectedTraces selectedTraces,
         HashIndex skipped,
         CountSpec spec,
         boolean withErrorDetails)
@@ -26,9 +26,11 @@ public record CountSplitTraces(
             @Override
             TraceCounts finish(FragmentJoin join) {
                 TraceCounts counts = new TraceCounts(spec, FactResult.MAX_COUNT_BYTES);
-                TraceCounts.JoinedCounter counter = counts.counter(choice, withErrorDetails);
+                TraceCounts.JoinedCounter counter =
+                        counts.counter(selectedTraces, withErrorDetails);
                 for (int trace = 0; trace < join.size(); trace++) {
-                    if (choice.selects(join.key(trace)) && skipped.find(join.key(trace)) < 0) {
+                    if (selectedTraces.selects(join.key(trace))
+                            && skipped.find(join.key(trace)) < 0) {
                         counter.add(JoinedTrace.of(join.fragments(trace)));
                     }
                 }

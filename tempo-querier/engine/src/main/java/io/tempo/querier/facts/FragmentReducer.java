@@ -6,7 +6,7 @@ import io.tempo.querier.facts.join.FragmentJoin;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Collects the fragments that the sources of a job return, and joins them at the end. */
+/** Collects the fragments of split traces from all sources of a job, and then joins them. */
 abstract class FragmentReducer<R> implements JoinQuery.Reducer<R> {
 
     private final List<FragmentJoin.SourceRows> sources = new ArrayList<>();
@@ -15,7 +15,7 @@ abstract class FragmentReducer<R> implements JoinQuery.Reducer<R> {
     public long add(int source, long salt, FactResult facts) {
         sources.add(
                 new FragmentJoin.SourceRows(new SourceId.InJob(source), salt, facts.fragments()));
-        // The join takes about as much as the rows.
+        // The join takes about as much as the facts.
         return 2 * facts.fragments().memoryBytes();
     }
 

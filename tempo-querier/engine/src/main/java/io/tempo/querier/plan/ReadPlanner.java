@@ -16,7 +16,6 @@ import com.google.common.collect.TreeRangeSet;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.split.SourceId;
 import io.tempo.querier.facts.scan.ReadWindow;
-import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
@@ -103,7 +102,10 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
         }
         JoinStrategy join =
                 task.needsWholeTraces() ? BEFORE_SCAN : hasDuplicates ? DUPLICATES : NONE;
-        return new TraceQlPlan(scans, scans.size(), Coverage.Complete.ALL, join);
+        TraceQlPlan plan = new TraceQlPlan(scans, scans.size(), Coverage.Complete.ALL, join);
+        // Rollups never sample, so the hints have no effect if no scan is left.
+        boolean samples = task.isOfSubset() || task.plan().hasSamplingHint();
+        return samples && !scans.isEmpty() ? plan.withSampledSpans() : plan;
     }
 
     /** Plans the scans for the tag names or values that indexes do not list. */
@@ -175,7 +177,6 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
         // Live-stores are asked for their ranges only if that can help.
         if (wanted < 2
                 || sources.stream().anyMatch(one -> one.source().isOfView())
-                || !statistics.features().contains(JobFeature.RANGE_JOINS)
                 || JoinGroups.ofBlocks(blocks, wanted) == IN_FRONTEND) {
             return IN_FRONTEND;
         }

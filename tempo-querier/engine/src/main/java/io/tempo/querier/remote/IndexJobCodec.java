@@ -22,7 +22,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The tasks of index jobs as messages. */
+/** Converts the tasks of index jobs to and from protobuf. */
 final class IndexJobCodec {
 
     private IndexJobCodec() {}
@@ -193,12 +193,12 @@ final class IndexJobCodec {
                 routes.getMaxCells());
     }
 
-    private static CountSpec decode(IndexMessage.Plan plan) {
+    private static CountSpec decode(IndexMessage.Plan message) {
         return new CountSpec(
-                plan.getStartSecond(),
-                plan.getEndSecond(),
-                plan.getStepSeconds(),
-                plan.getKindsList().stream()
+                message.getStartSecond(),
+                message.getEndSecond(),
+                message.getStepSeconds(),
+                message.getKindsList().stream()
                         .map(CountKey.Kind::valueOf)
                         .collect(Collectors.toSet()));
     }

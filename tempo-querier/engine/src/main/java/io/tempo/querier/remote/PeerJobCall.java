@@ -8,7 +8,6 @@ import io.tempo.core.peers.remote.PeerClient;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.Scope;
-import io.tempo.querier.remote.v08.LegacyFacts;
 
 import java.io.IOException;
 import java.util.concurrent.CancellationException;
@@ -17,7 +16,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Sends a job to a member, and waits for as long as the query does and the member is healthy. */
+/**
+ * Sends a job to another replica, and waits for the result. It gives up when the query is cancelled
+ * or the replica becomes unhealthy.
+ */
 record PeerJobCall(PeerClient client, Member member, Job job, JobControl control) {
     private static final long CANCEL_CHECK_MILLIS = 50;
 
@@ -38,8 +40,7 @@ record PeerJobCall(PeerClient client, Member member, Job job, JobControl control
     RecentJobOutcome run() throws IOException {
         boolean readsStore = !(job.scope() instanceof Scope.Partitions);
         var stub = client.stub(member, RecentJobsGrpc.RecentJobsFutureStub.class);
-        Future<RecentJobOutcome> call =
-                client.watch(member, LegacyFacts.call(member.address(), message(), stub::run));
+        Future<RecentJobOutcome> call = client.watch(member, stub.run(message()));
         long began = System.nanoTime();
         try {
             while (true) {

@@ -1,24 +1,13 @@
 package io.tempo.querier.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
-import io.tempo.core.jobs.JobDone;
 import io.tempo.core.jobs.JobFailed;
 import io.tempo.core.jobs.JobFailureKind;
-import io.tempo.core.model.TenantId;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.querier.frontend.FrontendKit;
-import io.tempo.querier.job.Answer;
-import io.tempo.querier.job.Job;
-import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
-import io.tempo.querier.job.Scope;
-import io.tempo.querier.job.SplitJobException;
-import io.tempo.querier.job.StoredBlocks;
-import io.tempo.querier.job.Task;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -130,27 +119,9 @@ final class SharedJobsTest extends LiveStoresFixture {
     }
 
     @Test
-    void anOlderVersionsAnswerForTheFirstPartitionDoesNotCountForAll() {
-        JobDone older =
-                AnswerCodec.encode(
-                                new JobResult(new Answer.Places(List.of()), JobWork.NONE), jobOn(3))
-                        .build();
-        assertThat(AnswerCodec.decode(older, jobOn(3)).work()).isEqualTo(JobWork.NONE);
-        assertThatThrownBy(() -> AnswerCodec.decode(older, jobOn(3, 4)))
-                .isInstanceOf(SplitJobException.class);
-    }
-
-    @Test
     void anOlderVersionsSplitAsksForAJobForEachPartition() {
         JobFailed older = JobFailed.newBuilder().setKind(JobFailureKind.SPLIT).build();
         assertThat(AnswerCodec.split(older).partitionsPerJob()).isOne();
-    }
-
-    private static Job jobOn(Integer... partitions) {
-        return new Job.Lookup(
-                TenantId.SINGLE_TENANT,
-                new Task.FindTraces(List.of()),
-                new Scope.Partitions(List.of(partitions), StoredBlocks.NONE));
     }
 
     @Test

@@ -115,7 +115,12 @@ public final class MetricsPlan {
 
     /** Whether it samples the spans of each table, or keeps only the frequent values of each. */
     public boolean isApproximate() {
-        return comparesAttributes() || units.stream().anyMatch(unit -> !unit.sampling().equals(Sampling.NONE));
+        return comparesAttributes() || hasSamplingHint();
+    }
+
+    /** Whether a hint requires or permits that only a sample of the spans or traces is counted. */
+    public boolean hasSamplingHint() {
+        return units.stream().anyMatch(unit -> !unit.sampling().equals(Sampling.NONE));
     }
 
     /**
@@ -183,7 +188,7 @@ public final class MetricsPlan {
         for (MetricsUnit unit : units) {
             unit.fields().forEach(field -> columns.addAll(PlanColumns.of(field)));
             if (unit.function() instanceof MetricsFunction.Compare compare) {
-                if (!maySample || !FlatComparison.isPossible(unit, compare)) {
+                if (!maySample || !FlatComparison.isPossible(compare)) {
                     return Optional.empty();
                 }
                 columns.addAll(ComparedRun.selectionColumns(compare));
@@ -223,9 +228,7 @@ public final class MetricsPlan {
         boolean sameEdges =
                 request.instant()
                         || (own.originNanos() - other.originNanos()) % own.stepNanos() == 0;
-        return sameEdges
-                && request.encoding() == SeriesEncoding.LATEST
-                && units.stream().allMatch(unit -> unit.canReuse(other, starts));
+        return sameEdges && units.stream().allMatch(unit -> unit.canReuse(other, starts));
     }
 
     /** Whether a table may contribute, by its statistics, dictionaries and bloom filters. */

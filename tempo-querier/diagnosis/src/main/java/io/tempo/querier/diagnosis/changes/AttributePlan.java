@@ -13,8 +13,9 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The spans whose attributes may explain the findings of a comparison. A client passes the plan
- * back to read these attributes, so that the comparison is not repeated. Immutable.
+ * Names the spans whose attributes may explain the findings of a comparison. A quick comparison
+ * returns this plan in place of the attributes. The client passes it back in a later request, which
+ * then reads the attributes without repeating the comparison. Immutable.
  */
 public final class AttributePlan {
     final List<Calls> calls;
@@ -55,7 +56,7 @@ public final class AttributePlan {
     }
 
     /**
-     * Reads the attributes of the two selections that were compared. Blocks, and fails as the
+     * Reads the attributes of the two sets of traces that were compared. Blocks, and fails as the
      * methods of {@link DiagnosisSession} do.
      */
     public Report read(DiagnosisSession session, DiagnosisFilter current, DiagnosisFilter baseline)

@@ -23,7 +23,10 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Builds the service map of a filter of traces. Not thread-safe; use one builder for each map. */
+/**
+ * Builds the service map of the traces that a filter selects. Not thread-safe; use one builder for
+ * each map.
+ */
 public final class MapBuilder {
     /**
      * Limits the edges of a map, since a crawler calls more hosts than anyone can look at. Edges
@@ -50,8 +53,8 @@ public final class MapBuilder {
      * nodes.
      */
     public void addCalls(Instant now) throws InterruptedException {
-        FilteredTraces population = source.population();
-        CallCounts counts = population.calls();
+        FilteredTraces filteredTraces = source.filteredTraces();
+        CallCounts counts = filteredTraces.calls();
         Map<String, Count> requests = new HashMap<>();
         Map<String, Count> failed = new HashMap<>();
         counts.groups()
@@ -78,7 +81,7 @@ public final class MapBuilder {
                     Node.serviceId(service),
                     requests.get(service).rounded(),
                     failed.get(service).rounded());
-            if (population.marked().spans(requests.get(service)).isEstimate()) {
+            if (filteredTraces.marked().spans(requests.get(service)).isEstimate()) {
                 estimated.add(Node.serviceId(service));
             }
         }
@@ -94,7 +97,7 @@ public final class MapBuilder {
                     "There are so many connections that latencies are rounded by up to %s."
                             .formatted(ReportNumbers.percent(counts.durationError())));
         }
-        if (!population.isExact() && traces.isEverything()) {
+        if (!filteredTraces.isExact() && traces.isEverything()) {
             addRare(calls);
         }
         edges.addAll(new CallEdges(source, traces).find(calls, now.getEpochSecond()));

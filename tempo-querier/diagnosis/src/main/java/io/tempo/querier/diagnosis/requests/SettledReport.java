@@ -7,14 +7,14 @@ import io.tempo.querier.facts.FindSpansWithoutFacts;
 import java.util.LongSummaryStatistics;
 
 /**
- * Tells clients where to end a time range so that its diagnosis is fast. A diagnosis counts
- * summaries of spans, which are built when a block is written. For spans that are still in memory,
- * they must be built on demand, which is slow on a busy server.
+ * Tells clients where to end a time range so that its diagnosis is fast. A diagnosis counts facts,
+ * which are built when a block is written. For spans that are still in memory, they must be built
+ * on demand, which is slow on a busy server.
  *
- * @param busy whether the server has many spans without summaries. If not, a diagnosis is fast up
- *     to the present
- * @param endUnixMs the time up to which summaries exist, in whole seconds and at most a minute ago;
- *     the present if the server is not busy
+ * @param busy whether the server has many spans without facts. If not, a diagnosis is fast up to
+ *     the present
+ * @param endUnixMs the time up to which facts exist, in whole seconds and at most a minute ago; the
+ *     present if the server is not busy
  */
 public record SettledReport(boolean busy, long endUnixMs) {
     /**
@@ -25,9 +25,9 @@ public record SettledReport(boolean busy, long endUnixMs) {
     private static final long BUSY_SPANS = 100_000;
 
     /**
-     * {@link #endUnixMs} lies this long before the arrival of the first span that has no summary
-     * yet. SDKs export every five seconds, and a diagnosis also reads a little beyond the end of
-     * its range.
+     * {@link #endUnixMs} lies this long before the arrival of the first span that has no facts yet.
+     * SDKs export every five seconds, and a diagnosis also reads a little beyond the end of its
+     * range.
      */
     private static final long EXPORT_MILLIS = 10_000;
 
@@ -40,7 +40,7 @@ public record SettledReport(boolean busy, long endUnixMs) {
      */
     private static final long STEP_MILLIS = 5_000;
 
-    /** Computes the report by asking how many of the spans in memory have no summaries yet. */
+    /** Computes the report by asking how many of the spans in memory have no facts yet. */
     public static SettledReport of(DiagnosisSession session) throws InterruptedException {
         long now = session.now().toEpochMilli();
         LongSummaryStatistics spans = new LongSummaryStatistics();

@@ -19,23 +19,22 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The data that a {@link FactQuery} reads: one row group of a block, or about ten seconds of the
- * spans in memory. It offers the rows of that data, which are summaries of each trace, error and
- * span. Methods throw {@link IOException} if the block cannot be read. Not thread-safe.
+ * The data that a {@link FactQuery} reads: one row group of a block, or one slice of the spans in
+ * memory. It offers the facts of each trace, error and span in that data. Methods throw {@link
+ * IOException} if the block cannot be read. Not thread-safe.
  */
 public interface FactSource {
-    /** Returns a summary of each trace of this row group. */
+    /** Returns the facts of each trace of this row group. */
     TraceFacts traces() throws IOException;
 
     /**
-     * Returns only the summaries of the traces that have errors, which is faster than {@link
-     * #traces}.
+     * Returns only the facts of the traces that have errors, which is faster than {@link #traces}.
      */
     TraceFacts withErrors() throws IOException;
 
     /**
-     * Reads the summaries of the spans of the traces with the given row numbers, and passes them to
-     * a visitor. {@code pages} selects which of their fields are read; see {@link
+     * Reads the facts of the spans of the traces with the given row numbers, and passes them to a
+     * visitor. {@code pages} selects which of their fields are read; see {@link
      * RowGroupFacts#readSpans}.
      */
     void readSpans(BitSet traces, Set<SpanFacts.Page> pages, RowGroupFacts.SpanVisitor visitor)
@@ -77,8 +76,8 @@ public interface FactSource {
     long salt();
 
     /**
-     * If this row group is a batch of spans in memory whose summaries have not been built yet,
-     * returns that batch; otherwise empty.
+     * If this row group is a batch of spans in memory whose facts have not been built yet, returns
+     * that batch; otherwise empty.
      */
     Optional<SegmentSlice> unjudged();
 
