@@ -197,7 +197,7 @@ final class Model implements AutoCloseable {
     /** Runs all background work that is due after some time, and restarts what has crashed. */
     void tick(Duration time) {
         senders.sendLateSpansBefore(now().plus(time));
-        isInLongTick = time.compareTo(Duration.ofMinutes(10)) > 0;
+        isInLongTick = time.compareTo(Intervals.DEFAULT.tick) > 0;
         if (isInLongTick && hasNewScheduler()) {
             // It gets the lease only now, and takes the time since the last pass for an outage.
             oracle.delayDeletionFrom(now().plus(time).plus(LONG_TICK));

@@ -252,6 +252,11 @@ final class Oracle {
                                 .isAfter(clock.instant()));
     }
 
+    /** Whether a fault may have left the files of an unfinished block, which stay for a day. */
+    boolean mayHaveUnfinishedBlocks() {
+        return !passes.haveRunWithRetention(PASSES_TO_HIDE, hindered.plus(Duration.ofDays(1)));
+    }
+
     boolean mustBeErased(ModelSpan span) {
         return switch (span.state) {
             case UNSENT, ERASED -> true;

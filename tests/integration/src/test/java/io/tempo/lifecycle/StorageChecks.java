@@ -48,7 +48,7 @@ final class StorageChecks {
             if (holders.containsKey(span.value)
                     && model.oracle.mustBeErased(span)
                     && !holders.get(span.value).stream()
-                            .allMatch(model.redactions::hasNotReached)) {
+                            .allMatch(file -> mayStillHave(file, span))) {
                 throw new AssertionError(
                         "not erased: %s is in %s".formatted(span, holders.get(span.value)));
             }
@@ -63,6 +63,18 @@ final class StorageChecks {
                 model.coverage.add(Mechanism.VALUES_IN_DAY_FILES);
             }
         }
+    }
+
+    private boolean mayStillHave(String file, ModelSpan span) {
+        String folder = Model.folder(file);
+        boolean isUnfinished =
+                file.startsWith(span.trace.tenant + "/")
+                        && !model.exists(folder + "meta.json")
+                        && !model.exists(folder + "meta.compacted.json");
+        // A redaction waits for unfinished blocks, but retention does not.
+        return span.state == ModelSpan.State.ERASED
+                ? model.redactions.hasNotReached(file)
+                : isUnfinished && model.oracle.mayHaveUnfinishedBlocks();
     }
 
     /** A block expires with its last span, so a long one keeps its first spans too long. */

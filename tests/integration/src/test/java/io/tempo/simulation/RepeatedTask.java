@@ -19,6 +19,10 @@ final class RepeatedTask implements Task {
         this.due = Simulation.active().now().plus(interval.get());
     }
 
+    boolean runs(PeriodicTask other) {
+        return task.equals(other);
+    }
+
     @Override
     public String name() {
         return task.name();

@@ -101,6 +101,10 @@ public final class SimulatedProcess {
         add(new RepeatedTask(task, interval));
     }
 
+    void stopRepeating(PeriodicTask task) {
+        tasks.removeIf(one -> one instanceof RepeatedTask repeated && repeated.runs(task));
+    }
+
     List<Task> dueTasks(Instant now) {
         return paused || isDead()
                 ? List.of()

@@ -58,6 +58,13 @@ public final class ThreadInterceptors {
         Simulation.active().wake(task);
     }
 
+    /** A replica that was taken over closes the tasks of its former live-store, and goes on. */
+    @Intercepts(value = PERIODIC, in = "io.tempo.livestore.LiveStore")
+    public static void finish(PeriodicTask task) {
+        process().stopRepeating(task);
+        task.finish();
+    }
+
     @Intercepts(value = "java.util.concurrent.Executors", in = TASK_QUEUE)
     public static ExecutorService newFixedThreadPool(int threads, ThreadFactory factory) {
         return process().add(new QueuedExecutor(factory.newThread(() -> {}).getName()));
