@@ -4,7 +4,6 @@ import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.backend.remote.SchedulerServer;
 import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.core.config.IngestConfig;
-import io.tempo.core.ingest.kafka.ConsumerGroups;
 import io.tempo.core.ingest.kafka.SpanLogSurvey;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;
@@ -42,10 +41,6 @@ final class BackendSchedulerProcess implements Composition {
         IngestConfig.Kafka kafka = shell.config().ingest().kafka();
         return kafka.address().isEmpty()
                 ? RecentSpans.NONE
-                : new LoggedSpans(
-                        new SpanLogSurvey(kafka, shell.clock()),
-                        kafka.topic(),
-                        ConsumerGroups.blockBuilders(kafka),
-                        store.objects());
+                : new LoggedSpans(new SpanLogSurvey(kafka, shell.clock()), kafka, store.objects());
     }
 }

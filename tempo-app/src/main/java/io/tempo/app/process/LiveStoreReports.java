@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -19,8 +20,19 @@ import java.util.stream.Collectors;
  */
 final class LiveStoreReports {
 
+    private final UnaryOperator<String> groupOf;
+
     /** The live-stores that have not confirmed, with their consumer groups. */
     private final Map<String, String> awaited = new TreeMap<>();
+
+    /**
+     * Knows no live-store yet.
+     *
+     * @param groupOf gives the consumer group of a live-store's id
+     */
+    LiveStoreReports(UnaryOperator<String> groupOf) {
+        this.groupOf = groupOf;
+    }
 
     /**
      * The live-stores that may still have spans.
@@ -36,6 +48,8 @@ final class LiveStoreReports {
                 answered.add(group.group());
                 group.held()
                         .filter(held -> held.offset() < end)
+                        // Nobody updates the reports in a group that has been renamed.
+                        .filter(held -> groupOf.apply(held.instance()).equals(group.group()))
                         .ifPresent(held -> holding.put(held.instance(), group.group()));
             }
         }

@@ -1,6 +1,8 @@
 package io.tempo.app.process;
 
 import io.tempo.backend.redaction.RecentSpans;
+import io.tempo.core.config.IngestConfig;
+import io.tempo.core.ingest.kafka.ConsumerGroups;
 import io.tempo.core.ingest.kafka.PartitionCheckpoint;
 import io.tempo.core.ingest.kafka.SpanLogStatus;
 import io.tempo.core.ingest.kafka.SpanLogSurvey;
@@ -17,10 +19,9 @@ import java.util.StringJoiner;
  * Recent spans in the span log, not yet written to blocks. A mark lists the end offset of each
  * partition: {@code 0:1234,1:987}.
  *
- * @param blockBuilders their consumer group
- * @param objects has their {@linkplain PartitionCheckpoint checkpoints}
+ * @param objects has the block-builders' {@linkplain PartitionCheckpoint checkpoints}
  */
-record LoggedSpans(SpanLogSurvey survey, String topic, String blockBuilders, ObjectStore objects)
+record LoggedSpans(SpanLogSurvey survey, IngestConfig.Kafka kafka, ObjectStore objects)
         implements RecentSpans {
 
     @Override
@@ -56,7 +57,8 @@ record LoggedSpans(SpanLogSurvey survey, String topic, String blockBuilders, Obj
     @Override
     public Holders holders(String mark) {
         Map<Integer, Long> ends = ends(mark);
-        LiveStoreReports reports = new LiveStoreReports();
+        LiveStoreReports reports =
+                new LiveStoreReports(instance -> ConsumerGroups.liveStores(kafka, instance));
         return () -> {
             SpanLogStatus status = status();
             for (SpanLogStatus.Partition partition : status.partitions()) {
@@ -73,7 +75,7 @@ record LoggedSpans(SpanLogSurvey survey, String topic, String blockBuilders, Obj
     /** The block-builders' offset in a partition; 0 if they have committed none. */
     private long committed(SpanLogStatus.Partition partition) {
         return partition.groups().stream()
-                .filter(group -> group.group().equals(blockBuilders))
+                .filter(group -> group.group().equals(ConsumerGroups.blockBuilders(kafka)))
                 .mapToLong(group -> group.committed().orElse(0))
                 .max()
                 .orElse(0);
@@ -90,7 +92,7 @@ record LoggedSpans(SpanLogSurvey survey, String topic, String blockBuilders, Obj
         }
         // The tick that ends the last section of an idle partition is never committed.
         PartitionCheckpoint checkpoint =
-                PartitionCheckpoint.read(objects, topic, partition.id()).orElse(null);
+                PartitionCheckpoint.read(objects, kafka.topic(), partition.id()).orElse(null);
         return checkpoint != null && checkpoint.offset() <= done && checkpoint.idleEnd() >= end;
     }
 

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 
 class LiveStoreReportsTest {
 
-    private final LiveStoreReports reports = new LiveStoreReports();
+    private final LiveStoreReports reports = new LiveStoreReports(_ -> "zone");
 
     private static List<Progress> report(String instance, long offset) {
         return List.of(
@@ -63,6 +63,13 @@ class LiveStoreReportsTest {
     void offsetsThatCannotBeFetchedAreNoConfirmation() {
         holders(report("a", 9), "a");
         assertThat(holders(List.of(), "a")).containsExactly(new Holder("a", true));
+    }
+
+    @Test
+    void aReportInTheGroupThatALiveStoreHadBeforeItsRestartIsIgnored() {
+        Progress stale =
+                new Progress("old-zone", OptionalLong.of(5), Optional.of(new HeldOffset(0, "a")));
+        assertThat(holders(List.of(stale, report("a", 10).getFirst()), "a")).isEmpty();
     }
 
     @Test
