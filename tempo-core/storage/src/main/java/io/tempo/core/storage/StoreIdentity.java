@@ -17,7 +17,7 @@ import java.util.UUID;
 
 /**
  * Tells the folder of a store from another one at the same path, such as the empty mount point of a
- * volume that is away. Whatever were written there would be hidden when the volume returns.
+ * volume that is away. Anything written there would be hidden when the volume returns.
  *
  * <p>The file {@value #FILE} in the folder has a random id, which a copy or a new mount of the
  * store keeps. A note in the live-store's folder has that id and the path, for the next start.
@@ -29,7 +29,10 @@ public final class StoreIdentity implements LocalObjectStore.Guard {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoreIdentity.class);
 
-    /** A command that has deleted the note may need a while to delete the store too. */
+    /**
+     * A deleted note is written again only after this many calls of {@link #maintain}. A command
+     * that deletes both folders may reach the store later, and must then find no new note.
+     */
     private static final int ROUNDS_WITHOUT_NOTE = 15;
 
     private final Path root;
@@ -39,7 +42,7 @@ public final class StoreIdentity implements LocalObjectStore.Guard {
     private volatile Object folder;
 
     // Guarded by this.
-    /** Empty if it is not known, as in a read-only store of an earlier version. */
+    /** The store's id; empty if it has none, as a read-only store of an earlier version. */
     private String id = "";
 
     /** False while the note could not be written, so that its absence means nothing. */
@@ -68,7 +71,10 @@ public final class StoreIdentity implements LocalObjectStore.Guard {
     }
 
     private synchronized void identify() throws IOException {
-        // Before the id, so that a folder which takes the store's place in between is checked.
+        // Another volume can get the file key of one that was unmounted.
+        folder = null;
+        // The key is read before the id, so that a folder that is exchanged in between is checked
+        // again.
         Object key = fileKey();
         String expected = isNoted ? noted() : id;
         String found = read(root.resolve(FILE));

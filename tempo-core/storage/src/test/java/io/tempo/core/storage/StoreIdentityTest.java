@@ -146,6 +146,16 @@ class StoreIdentityTest {
         assertThat(keys()).isEmpty();
     }
 
+    /** Another volume can get the device and inode numbers of one that was unmounted. */
+    @Test
+    void aFolderThatWasAwayIsRecognizedOnlyByItsId() throws IOException {
+        unmount();
+        assertAllCallsFail("delete " + note);
+        Files.delete(away.resolve(StoreIdentity.FILE));
+        mount();
+        assertAllCallsFail("delete " + note);
+    }
+
     @Test
     void aDeletedNoteIsWrittenAgain() throws IOException {
         Files.delete(note);
