@@ -64,8 +64,8 @@ final class PartitionClaims {
     private final List<Integer> configured;
     private final Duration interval;
     private final NavigableMap<String, Claim> claims = new TreeMap<>();
-    private final Instant started;
 
+    private Instant started;
     private Instant renewed = Instant.EPOCH;
     private List<Integer> adopted = List.of();
 
@@ -92,6 +92,12 @@ final class PartitionClaims {
      */
     List<Integer> partitions(int count, Instant now) throws InterruptedException {
         if (Duration.between(renewed, now).abs().compareTo(interval) >= 0) {
+            if (now.isBefore(renewed)) {
+                // The clock was set back. Nothing would count as silent until it has caught up.
+                started = now;
+                claims.clear();
+                foreign.clear();
+            }
             renewed = now;
             try {
                 renew(now);

@@ -109,6 +109,23 @@ class UnattendedPartitionsTest {
     }
 
     @Test
+    void aClockThatIsSetBackDoesNotLeavePartitionsUnattendedUntilItHasCaughtUp() throws Exception {
+        String yaml = "  instance_id: b-0\n  partitions_per_instance: 1\n";
+        Instant now = kafka.clock().instant();
+        PartitionClaims claims =
+                new PartitionClaims(
+                        BlockBuilderSettings.of(TestBuilder.config(log, yaml)),
+                        store.objects(),
+                        start(0, 1).process.admin(),
+                        now.plus(Duration.ofDays(2)));
+        claims.partitions(4, now.plus(Duration.ofDays(2)));
+
+        claims.partitions(4, now);
+        assertThat(claims.partitions(4, now.plus(Duration.ofMinutes(5))))
+                .containsExactly(0, 1, 2, 3);
+    }
+
+    @Test
     void recordsDeletedBeforeTheFirstCommitAreCountedOnce() throws Exception {
         writeToAll();
         log.delete(3, 2);

@@ -119,8 +119,11 @@ final class HeldSections {
                 break; // records are being added to it
             }
             held.note(nanos, inBlocks);
-            boolean isOld = held.lastMillis < oldest || Duration.ofNanos(nanos - held.endedNanos).compareTo(keep) > 0;
-            if (isKnown(held, nanos) && isOld || held.lastMillis < oldestOfAll) {
+            boolean isKeptLong = Duration.ofNanos(nanos - held.endedNanos).compareTo(keep) > 0;
+            boolean isOld = held.lastMillis < oldest || isKeptLong;
+            // Queries find a section without blocks only here, so a jump of the clock is not enough.
+            boolean isTooOld = held.lastMillis < oldestOfAll && (held.inBlocksNanos != null || isKeptLong);
+            if (isKnown(held, nanos) && isOld || isTooOld) {
                 old.add(held.section);
                 i.remove();
             }

@@ -40,6 +40,14 @@ class HeldSectionsTest {
     }
 
     @Test
+    void aClockThatJumpsAheadByDaysReleasesNothingThatIsInNoBlock() {
+        begin(0, T0);
+        begin(5, T0);
+        held.takeOld(T0, 0, 0);
+        assertThat(held.takeOld(T0.plus(Duration.ofDays(2)), 1, 0)).isEmpty();
+    }
+
+    @Test
     void aClockThatIsSetBackKeepsNothingLonger() {
         begin(0, T0);
         begin(5, T0);
@@ -95,6 +103,7 @@ class HeldSectionsTest {
     void nothingStaysThatIsOlderThanTheBlocksThatQueriesName() {
         begin(0, T0);
         begin(5, T0);
+        takeOld(T0, 0);
         Instant almost = T0.plus(HeldSections.LONGEST);
         assertThat(takeOld(almost, 0)).as("in no block").isEmpty();
         assertThat(takeOld(almost.plusMillis(1), 0)).containsExactly(section(0));

@@ -59,6 +59,9 @@ final class TenantPoll {
     /** The index of each tenant that this process has read or written last. */
     private final Map<TenantId, SeenIndex> indexes = new ConcurrentHashMap<>();
 
+    /** The objects that the previous poll has found of each tenant without blocks. */
+    private final Map<TenantId, Set<ObjectInfo>> leftovers = new ConcurrentHashMap<>();
+
     private volatile boolean startsFromFreshIndexes;
 
     /** The tenants with metas that this process has taken from an index since its last listing. */
@@ -73,14 +76,15 @@ final class TenantPoll {
     record Result(TenantBlocks blocks, List<String> damaged, long seenChanges) {}
 
     /**
-     * Tells which own changes an index reflects, without comparing the clocks of two machines. An
-     * index was listed after the one before it was written, and that one was written after this
-     * process last read the third newest. So it has the changes that preceded this read.
+     * Tells which of this process's changes a tenant index includes, without comparing the clocks of
+     * two machines. Suppose that it has read the indexes A, B and C in this order. B was written
+     * after the last read of A, and the listing for C began after B was written. So C includes all
+     * changes that were made before the last read of A.
      *
      * @param createdAt only identifies the index
-     * @param atRead the {@link BlockList#changeCount} before it was last read
-     * @param atPreviousRead the same for the index before it
-     * @param seenChanges the same for the one before that
+     * @param atRead the {@link BlockList#changeCount} before the last read of C
+     * @param atPreviousRead the count before the last read of B
+     * @param seenChanges the count before the last read of A
      */
     private record SeenIndex(
             Instant createdAt, long atRead, long atPreviousRead, long seenChanges) {
@@ -311,6 +315,8 @@ final class TenantPoll {
                         tenant,
                         FileFailure.describe(e));
             }
+        } else {
+            leftovers.remove(tenant);
         }
     }
 
@@ -470,7 +476,11 @@ final class TenantPoll {
     /** Deletes what is left of a tenant, if all of it is old and nobody has written an index. */
     private void deleteLeftovers(TenantId tenant, Instant now) throws IOException {
         Instant youngest = now.minus(settings.emptyTenantDeletionAge());
-        List<ObjectInfo> left = store.objects().list(tenant.value() + '/');
+        Set<ObjectInfo> left = Set.copyOf(store.objects().list(tenant.value() + '/'));
+        // To a clock that is ahead, a first block that is being uploaded looks old too.
+        if (!left.equals(leftovers.put(tenant, left))) {
+            return;
+        }
         for (ObjectInfo object : left) {
             String name = object.key().substring(tenant.value().length() + 1);
             if (object.modified().isAfter(youngest)
@@ -482,6 +492,7 @@ final class TenantPoll {
         for (ObjectInfo object : left) {
             store.objects().delete(object.key());
         }
+        leftovers.remove(tenant);
         if (!left.isEmpty()) {
             LOG.info("deleted {} remaining objects of empty tenant {}", left.size(), tenant);
         }

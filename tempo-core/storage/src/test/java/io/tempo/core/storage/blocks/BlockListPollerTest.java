@@ -393,6 +393,7 @@ class BlockListPollerTest {
                     }
                 });
         deleter.poll();
+        deleter.poll();
         assertThat(list.tenants()).isEmpty();
     }
 
@@ -572,11 +573,29 @@ class BlockListPollerTest {
                         1,
                         true,
                         Duration.ofHours(1));
-        poller(deleting, true).poll();
+        BlockListPoller deleter = poller(deleting, true);
+        deleter.poll();
+        deleter.poll();
         assertThat(objects.list("a/")).as("too young").hasSize(1);
         clock.advance(Duration.ofHours(2));
-        poller(deleting, true).poll();
+        deleter.poll();
         assertThat(objects.list("a/")).isEmpty();
+    }
+
+    @Test
+    void aClockThatIsAheadDoesNotDeleteATenantsFirstBlockDuringItsUpload() throws IOException {
+        PollSettings deleting =
+                new PollSettings(
+                        Duration.ofMinutes(5), 50, 1, true, Duration.ZERO, Duration.ZERO, 1, 1, true, Duration.ofHours(1));
+        BlockListPoller deleter = poller(deleting, true);
+        String block = "a/" + UUID.randomUUID();
+        objects.put(block + "/data.parquet", new byte[1]);
+        clock.advance(Duration.ofHours(2));
+        deleter.poll();
+        objects.put(block + "/bloom-0", new byte[1]);
+        clock.advance(Duration.ofHours(2));
+        deleter.poll();
+        assertThat(objects.list("a/")).hasSize(2);
     }
 
     /** One that looks at the blocks before it has read the meta of the first, say. */
