@@ -131,9 +131,7 @@ final class LogWatch {
         return false;
     }
 
-    /**
-     * From where the last owners of the partitions have held them; empty if Kafka does not answer.
-     */
+    /** The {@link HeldOffset} that each partition's last owner has committed; empty if Kafka does not answer. */
     Optional<Map<Integer, Long>> askHeld() throws InterruptedException {
         try {
             Map<Integer, Long> held = new HashMap<>();

@@ -19,7 +19,7 @@ import java.util.Optional;
  */
 final class AwaitedLiveStores {
 
-    /** Each look is several requests to Kafka, and a redaction takes an hour. */
+    /** Reading the reports takes several requests to Kafka, so it is not done in every step. */
     private static final Duration INTERVAL = Duration.ofSeconds(5);
 
     private final RecentSpans.Holders source;

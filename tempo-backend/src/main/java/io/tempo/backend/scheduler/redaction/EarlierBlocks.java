@@ -28,7 +28,7 @@ final class EarlierBlocks {
     private final ObjectStore objects;
     private final String key;
 
-    /** As text, so that a damaged line only names no block. */
+    /** Kept as text, so that a damaged line cannot make the whole object unreadable. */
     private final Set<String> ids = ConcurrentHashMap.newKeySet();
 
     /** How many ids are stored; negative while the traces are not hidden. */

@@ -109,9 +109,9 @@ public final class LocalRedactions {
     }
 
     /**
-     * Extends the purge to the blocks that were stored since, which the redaction rewrites too.
-     * Only the lease holder knows that the other processes will refresh their block lists
-     * afterwards.
+     * Extends the purge to the blocks that were stored while the redaction ran, since it has
+     * rewritten these too. Only the lease holder may do this: it calls it before the other
+     * processes refresh their block lists, so they know these blocks when the copies are deleted.
      */
     void addLaterCopies(Redaction redaction) throws IOException {
         Progress own = progress.get(redaction.id());

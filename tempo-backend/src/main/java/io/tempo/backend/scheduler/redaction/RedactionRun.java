@@ -29,13 +29,13 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /**
  * Carries out one redaction. Each step is reported only after it was verified:
@@ -66,7 +66,7 @@ public final class RedactionRun {
     /** Blocks that the current step is done with: searched, counted, or without the traces. */
     private final Set<UUID> clean = ConcurrentHashMap.newKeySet();
 
-    /** Never complete without {@code keepLaterSpans}. */
+    /** Stays empty and incomplete unless the redaction has {@code keepLaterSpans}. */
     private final EarlierBlocks earlier;
 
     /** Whether the block list was refreshed after all recent spans were stored. */
@@ -110,10 +110,11 @@ public final class RedactionRun {
         if (traces.keepLaterSpans()) {
             earlier.load();
             if (redaction.hidden() != null && !earlier.isComplete()) {
-                // Version 0.10 has hidden the traces, and has kept the live blocks since.
-                Set<UUID> live = new HashSet<>();
-                context.blocks().blocks(tenant).live().forEach(block -> live.add(block.blockId()));
-                earlier.addAll(context.blocks().blocks(tenant), live);
+                // Version 0.10 hid the traces and stored no set. It took all live blocks for clean.
+                TenantBlocks blocks = context.blocks().blocks(tenant);
+                earlier.addAll(
+                        blocks,
+                        blocks.live().stream().map(BlockMeta::blockId).collect(Collectors.toSet()));
                 earlier.store();
             }
         }
@@ -394,7 +395,8 @@ public final class RedactionRun {
     }
 
     private Optional<String> awaitLiveStores(Redaction redaction) throws IOException {
-        // Live-stores of version 0.10 report nothing, and one that starts reads this far back.
+        // The fixed wait covers live-stores of version 0.10, which report nothing, and those that
+        // start now and read recent records again.
         Duration wait = context.settings().liveStoreCopies();
         boolean hasWaited = context.clocks().hasPassed(wait, settledAt);
         Optional<String> obstacle = liveStores.obstacle(hasWaited);

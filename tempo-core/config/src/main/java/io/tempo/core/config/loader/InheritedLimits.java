@@ -26,7 +26,7 @@ final class InheritedLimits {
 
     private final Limits.Compaction defaults;
 
-    /** Zero for the retention of all tenants. */
+    /** The retention that an entry inherits; zero stands for the compactor's. */
     private final Duration retention;
 
     /** The keys that have another value than in Tempo 2, with the entries that inherit them. */

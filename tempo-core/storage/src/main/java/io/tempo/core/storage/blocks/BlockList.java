@@ -1,6 +1,6 @@
 package io.tempo.core.storage.blocks;
 
-import com.google.common.collect.Sets;
+import com.google.common.collect.Maps;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
@@ -67,11 +67,12 @@ public final class BlockList {
     /**
      * @param damaged what is wrong with blocks that the last poll had to leave out
      * @param changes of this process since that poll, and for a while before
+     * @param compactedPolls for each compacted block without a successor, how many polls in a row found it so
      */
     private record State(
-            Snapshot snapshot, List<String> damaged, List<Change> changes, CompactedPolls compactedFor) {
+            Snapshot snapshot, List<String> damaged, List<Change> changes, Map<UUID, Integer> compactedPolls) {
         static final State NONE =
-                new State(new Snapshot(TenantBlocks.NONE, List.of()), List.of(), List.of(), CompactedPolls.NONE);
+                new State(new Snapshot(TenantBlocks.NONE, List.of()), List.of(), List.of(), Map.of());
 
         TenantBlocks blocks() {
             return snapshot.get();
@@ -79,22 +80,6 @@ public final class BlockList {
 
         boolean hasBlocks() {
             return !blocks().isEmpty() || !damaged.isEmpty();
-        }
-    }
-
-    /** The compacted blocks without a successor in the last poll, the last two, and the last three. */
-    private record CompactedPolls(Set<UUID> one, Set<UUID> two, Set<UUID> three) {
-
-        static final CompactedPolls NONE = new CompactedPolls(Set.of(), Set.of(), Set.of());
-
-        CompactedPolls next(TenantBlocks polled) {
-            Set<UUID> now =
-                    polled.compacted().stream()
-                            .map(block -> block.meta().blockId())
-                            .filter(id -> !polled.isReplaced(id))
-                            .collect(Collectors.toUnmodifiableSet());
-            return new CompactedPolls(
-                    now, Set.copyOf(Sets.intersection(now, one)), Set.copyOf(Sets.intersection(now, two)));
         }
     }
 
@@ -200,7 +185,8 @@ public final class BlockList {
                 whenOutdated.run();
             }
         }
-        return new KnownBlocks(state.blocks(), missing, state.compactedFor.three);
+        Set<UUID> longCompacted = Maps.filterValues(state.compactedPolls, polls -> polls > 2).keySet();
+        return new KnownBlocks(state.blocks(), missing, longCompacted);
     }
 
     /** Says how old the results of polls are from now on. */
@@ -274,7 +260,7 @@ public final class BlockList {
                     changes.add(change);
                     return new State(
                             before.snapshot.with(change), before.damaged, List.copyOf(changes),
-                            before.compactedFor);
+                            before.compactedPolls);
                 });
     }
 
@@ -309,9 +295,17 @@ public final class BlockList {
                     State now =
                             new State(
                                     new Snapshot(result, since), damaged, List.copyOf(remembered),
-                                    (state == null ? State.NONE : state).compactedFor.next(result));
+                                    countCompacted(result, state == null ? Map.of() : state.compactedPolls));
                     return now.hasBlocks() || !remembered.isEmpty() ? now : null;
                 });
+    }
+
+    private static Map<UUID, Integer> countCompacted(TenantBlocks polled, Map<UUID, Integer> before) {
+        return polled.compacted().stream()
+                .map(block -> block.meta().blockId())
+                .filter(id -> !polled.isReplaced(id))
+                .distinct()
+                .collect(Collectors.toUnmodifiableMap(id -> id, id -> before.getOrDefault(id, 0) + 1));
     }
 
     /**

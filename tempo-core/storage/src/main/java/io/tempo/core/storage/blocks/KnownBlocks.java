@@ -12,8 +12,8 @@ import java.util.UUID;
  *     found but could not take in, because their meta is damaged or they are {@linkplain
  *     StrandedBlocks stranded}, spans that are in two blocks, and blocks that may be there
  *     unknown, because the last poll that found out is too long ago
- * @param longCompacted compacted blocks without a successor that were so two polls ago already.
- *     Unlike their marks' times, this does not depend on any clock
+ * @param longCompacted the blocks that the last three polls have all found compacted and without a
+ *     successor. Unlike the time of compaction, this does not depend on any clock
  */
 public record KnownBlocks(TenantBlocks blocks, List<String> missing, Set<UUID> longCompacted) {
 

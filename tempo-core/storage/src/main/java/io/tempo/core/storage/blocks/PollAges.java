@@ -54,7 +54,7 @@ record PollAges(Duration reliable, Instant last, Map<TenantId, Instant> failing)
         return new PollAges(reliable, last, Map.copyOf(unknown));
     }
 
-    /** After the clock was set back, polls would count as recent until it has caught up. */
+    /** Limits the times to now. After the clock was set back, old polls would otherwise count as recent. */
     PollAges notAfter(Instant now) {
         Map<TenantId, Instant> limited = new HashMap<>(failing);
         limited.replaceAll((_, time) -> time.isAfter(now) ? now : time);
