@@ -254,8 +254,8 @@ public final class RetentionHolds {
         Duration delay = context.settings().bulkDeleteDelay();
         String detail =
                 checkedRules
-                        ? "version 0.10 skipped the traces of vParquet3 that trace_retention"
-                                + " expires"
+                        ? "version 0.10 did not apply trace_retention to vParquet3, and left"
+                              + " expired traces"
                         : "version 0.9 or earlier may have skipped traces that trace_retention"
                                 + " expires";
         LOG.warn(
