@@ -255,7 +255,7 @@ public final class RetentionHolds {
         String detail =
                 checkedRules
                         ? "version 0.10 did not apply trace_retention to vParquet3, and left"
-                              + " expired traces"
+                                + " expired traces"
                         : "version 0.9 or earlier may have skipped traces that trace_retention"
                                 + " expires";
         LOG.warn(

@@ -138,7 +138,7 @@ public final class StoreIdentity implements LocalObjectStore.Guard {
 
     /** The id in the note; empty if there is no note, or if it is about another path. */
     private String noted() throws IOException {
-        if (note.isEmpty() || !Files.isDirectory(note.get().getParent())) {
+        if (note.isEmpty()) {
             return "";
         }
         String[] idAndPath = read(note.get()).split(" ", 2);
@@ -185,7 +185,11 @@ public final class StoreIdentity implements LocalObjectStore.Guard {
         }
     }
 
+    /** Empty if the file or its folder is missing. */
     private static String read(Path file) throws IOException {
+        if (!Files.isDirectory(file.getParent())) {
+            return "";
+        }
         try {
             return new String(Files.readAllBytes(file), StandardCharsets.UTF_8).strip();
         } catch (NoSuchFileException e) {

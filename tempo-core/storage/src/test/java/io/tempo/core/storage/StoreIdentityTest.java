@@ -3,6 +3,7 @@ package io.tempo.core.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.files.FileTrees;
 
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -164,6 +165,17 @@ class StoreIdentityTest {
         }
         unmount();
         assertAllCallsFail("delete " + note);
+    }
+
+    @Test
+    void aFileAtThePathOfANewStoreIsNamedAsSuch() throws IOException {
+        root = Files.createFile(away);
+        assertThatThrownBy(() -> start(Optional.of(note)))
+                .isInstanceOfSatisfying(
+                        IOException.class,
+                        e ->
+                                assertThat(FileFailure.of("path", e))
+                                        .hasMessageContaining(root + " is a file"));
     }
 
     @Test
