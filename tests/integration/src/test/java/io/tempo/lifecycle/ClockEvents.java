@@ -67,8 +67,11 @@ final class ClockEvents {
             Instant trusted = correction.plus(Model.LONG_TICK).plus(DISTRUST);
             model.oracle.schedulerClockIsWrong(error, trusted);
         }
-        // Over Kafka, the broker's clock dates the blocks.
-        if (model.deployment.mode() != Mode.MICROSERVICES) {
+        // Over Kafka, the broker's clock dates the stored blocks, and a live-store's its own
+        // copies.
+        if (model.deployment.mode() != Mode.MICROSERVICES
+                || (error.isNegative()
+                        && model.deployment.processes("live-store").contains(process))) {
             model.oracle.wrongClocks.begin(model.now(), error);
             model.coverage.addIf(
                     model.oracle.spans().anyMatch(span -> span.state == State.QUEUED),

@@ -44,7 +44,7 @@ final class FaultEvents {
     }
 
     private void startAgain(String name) {
- model.oracle.hinderUntil(model.now());
+        model.oracle.hinderUntil(model.now());
         model.coverage.addIf(model.topic.hasBacklog(), Mechanism.RESTART_WITH_BACKLOG);
         model.deployment.start(name);
     }

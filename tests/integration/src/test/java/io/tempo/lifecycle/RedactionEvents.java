@@ -255,6 +255,11 @@ final class RedactionEvents {
         return !open.isEmpty();
     }
 
+    /** Whether retention may not have run since the last redaction has finished. */
+    boolean wereJustOpen() {
+        return areOpen() || !model.oracle.passes.haveRunWithRetention(2, lastFinished);
+    }
+
     boolean hasFinishedSince(Instant time) {
         return lastFinished.isAfter(time);
     }

@@ -65,16 +65,21 @@ final class StorageChecks {
         }
     }
 
+    /** The cases of "When nothing is deleted" in {@code docs/retention.md}. */
     private boolean mayStillHave(String file, ModelSpan span) {
+        if (span.state == ModelSpan.State.ERASED) {
+            return model.redactions.hasNotReached(file);
+        }
         String folder = Model.folder(file);
-        boolean isUnfinished =
-                file.startsWith(span.trace.tenant + "/")
-                        && !model.exists(folder + "meta.json")
-                        && !model.exists(folder + "meta.compacted.json");
-        // A redaction waits for unfinished blocks, but retention does not.
-        return span.state == ModelSpan.State.ERASED
-                ? model.redactions.hasNotReached(file)
-                : isUnfinished && model.oracle.mayHaveUnfinishedBlocks();
+        if (!file.startsWith(span.trace.tenant + "/") || model.exists(folder + "meta.json")) {
+            return false;
+        }
+        if (!model.exists(folder + "meta.compacted.json")) {
+            return model.oracle.mayHaveUnfinishedBlocks();
+        }
+        boolean isEmptied =
+                !model.exists(folder + "successor") && !model.exists(folder + "expired.json");
+        return isEmptied && model.redactions.wereJustOpen();
     }
 
     /** A block expires with its last span, so a long one keeps its first spans too long. */
