@@ -2,6 +2,8 @@ package io.tempo.core.names;
 
 import static io.tempo.core.names.NameList.NONE;
 
+import com.google.common.collect.ImmutableSortedSet;
+
 import io.tempo.core.columns.CallParents;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
@@ -17,6 +19,7 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.function.IntBinaryOperator;
 import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
@@ -75,8 +78,12 @@ public final class OperationNamer {
 
     private static final String HANDLER = "request handler";
 
-    private static final Pattern GRAPHQL_OPERATION =
-            Pattern.compile("(?i)(graphql[. ])?(query|mutation|subscription|execute|operation)");
+    /** The names that instrumentations give to the spans of all GraphQL operations. */
+    private static final Set<String> GRAPHQL_NAMES =
+            Stream.of("query", "mutation", "subscription", "execute", "execute_query", "operation")
+                    .flatMap(word -> Stream.of(word, "graphql." + word, "graphql " + word))
+                    .collect(
+                            ImmutableSortedSet.toImmutableSortedSet(String.CASE_INSENSITIVE_ORDER));
 
     /** Separates the values of several attributes when they are joined into one text. */
     private static final String SEPARATOR = "\0";
@@ -149,7 +156,7 @@ public final class OperationNamer {
         generalNames =
                 names.mapping(
                         sent.strings(),
-                        name -> name.equals(HANDLER) || isGeneralGraphQlName(name) ? name : "");
+                        name -> name.equals(HANDLER) || GRAPHQL_NAMES.contains(name) ? name : "");
         graphQlTypes =
                 attribute(
                         List.of(Conventions.GRAPHQL_TYPE),
@@ -230,14 +237,6 @@ public final class OperationNamer {
     /** Whether a name is an HTTP method and nothing else. */
     public static boolean isOnlyMethod(String name) {
         return ONLY_METHOD.matcher(name).matches();
-    }
-
-    private static boolean isGeneralGraphQlName(String name) {
-        // Most names fail the first test, which allocates nothing.
-        return name.length() <= "graphql.subscription".length()
-                && !name.isEmpty()
-                && "gqmseoGQMSEO".indexOf(name.charAt(0)) >= 0
-                && GRAPHQL_OPERATION.matcher(name).matches();
     }
 
     /** The TraceQL conditions for the spans of an operation, by the service's full name. */

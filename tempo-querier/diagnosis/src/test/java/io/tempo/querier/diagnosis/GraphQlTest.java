@@ -83,6 +83,30 @@ class GraphQlTest {
     }
 
     @Test
+    void aSlowdownOfOperationsThatAreTooRareForABaselineIsAWarning() throws Exception {
+        for (int i = 0; i < 10 * MINUTES; i++) {
+            String name = "Load" + (char) ('a' + i % 10) + (char) ('a' + i / 10 % 10);
+            source.add(START + 6L * i, 1, graphQl(operation("query", name, i < 200 ? 20 : 900)));
+        }
+
+        assertThat(incidents())
+                .singleElement()
+                .satisfies(
+                        one -> {
+                            assertThat(one.severity()).isEqualTo(Severity.WARNING);
+                            assertThat(one.impact().requests()).isEqualTo(100);
+                        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"graphql.execute", "graphql.execute_query", "GraphQL Operation"})
+    void aSpanWithAGeneralNameIsNamedByItsOperation(String name) throws Exception {
+        add(0, 1, 4, graphQl(operation("mutation", "Pay", 1).named(name).failing("no")));
+
+        assertThat(failedRequests()).containsExactly("mutation Pay");
+    }
+
+    @Test
     void aFloodOfNamesAddsNoRoutes() throws Exception {
         Random random = new Random(1);
         for (int i = 0; i < 300; i++) {

@@ -54,9 +54,9 @@ class StreamsTest {
     }
 
     @Test
-    void aStreamThatGetsALongerLifeAndADeadlineIsNoIncident() throws Exception {
-        add(0, 47, 2, rpc(180_000, OK));
-        add(40, 80, 2, rpc(TEN_MINUTES, DEADLINE_EXCEEDED));
+    void aNewStreamWhoseShorterConnectionsEndFirstIsNoIncident() throws Exception {
+        add(0, 87, 3, rpc(180_000, OK));
+        add(0, 50, 20, rpc(4 * TEN_MINUTES, DEADLINE_EXCEEDED));
 
         assertThat(incidents()).isEmpty();
     }
@@ -93,10 +93,11 @@ class StreamsTest {
                         });
     }
 
-    @Test
-    void longRpcsThatEndWithANewErrorAreCritical() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {INTERNAL, DEADLINE_EXCEEDED})
+    void longRpcsThatUsedToSucceedAndNowAllFailAreCritical(String code) throws Exception {
         add(0, 50, 2, rpc(TEN_MINUTES, OK));
-        add(50, 80, 2, rpc(TEN_MINUTES, INTERNAL));
+        add(50, 80, 2, rpc(TEN_MINUTES, code));
 
         assertThat(incidents()).extracting(Incident::severity).containsExactly(Severity.CRITICAL);
     }

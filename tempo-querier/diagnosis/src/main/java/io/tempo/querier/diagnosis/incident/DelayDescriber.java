@@ -68,7 +68,7 @@ record DelayDescriber(DetectedIncident detected, FilteredTraces population, Inci
                 expected += delay.slow().stored();
             }
         }
-        return SlowRequests.of(population, buckets, expected);
+        return SlowRequests.of(population, detected.series().byStoredKey(buckets), expected);
     }
 
     private String title(DelayAnomaly measured) {

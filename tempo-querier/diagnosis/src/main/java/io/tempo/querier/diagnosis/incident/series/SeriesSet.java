@@ -126,11 +126,12 @@ public final class SeriesSet {
     }
 
     private static Map<SeriesKey, List<Term>> indexed(List<Term> all, Streams streams) {
+        RareOperations rare = new RareOperations(all);
         Map<SeriesKey, List<Term>> found =
                 all.stream()
                         .filter(term -> !streams.isRegularEnd(term.key))
                         .map(Term::ofAnyLifetime)
-                        .collect(Collectors.groupingBy(term -> term.key.pooled()));
+                        .collect(Collectors.groupingBy(term -> rare.pooled(term.key)));
         Map<SeriesKey, List<Term>> sorted = new LinkedHashMap<>();
         new TreeMap<>(Maps.uniqueIndex(found.keySet(), SeriesKey::text))
                 .values()
@@ -260,6 +261,7 @@ public final class SeriesSet {
      * becomes the bucket {@code aligned}.
      */
     public TimeSeries sumAligned(Map<SeriesKey, Integer> buckets, int aligned) {
+        Map<SeriesKey, Integer> stored = byStoredKey(buckets);
         return new TimeSeries(
                 grid.steps(),
                 consumer ->
@@ -268,8 +270,21 @@ public final class SeriesSet {
                                         term ->
                                                 visit(
                                                         term,
-                                                        aligned - buckets.get(term.key.pooled()),
+                                                        aligned - stored.get(term.key.pooled()),
                                                         consumer)));
+    }
+
+    /**
+     * Returns the given buckets under the keys that blocks have for their series. These differ for
+     * {@link RareOperations}.
+     */
+    public Map<SeriesKey, Integer> byStoredKey(Map<SeriesKey, Integer> buckets) {
+        Map<SeriesKey, Integer> stored = new HashMap<>(buckets);
+        buckets.forEach(
+                (key, bucket) ->
+                        termsOf(List.of(key))
+                                .forEach(term -> stored.put(term.key.pooled(), bucket)));
+        return stored;
     }
 
     private void visit(Term term, int shift, TimeSeries.Consumer consumer) {

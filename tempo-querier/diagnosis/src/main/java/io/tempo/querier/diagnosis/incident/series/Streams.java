@@ -33,6 +33,9 @@ final class Streams {
 
     private static final int FIRST_ENDS = 5;
 
+    /** Deadlines are failures once they have taken the place of this many successes in a row. */
+    private static final int MISSED_SUCCESSES = 10;
+
     private final TimeGrid grid;
     private final Set<SeriesKey> routes = new HashSet<>();
     private final Set<SeriesKey> regularEnds = new HashSet<>();
@@ -80,6 +83,7 @@ final class Streams {
             return;
         }
         routes.add(route);
+        boolean mayExpire = !stopsSucceeding(terms, lasting);
         int end = 0;
         long ends = 0;
         while (end < grid.steps() && ends < FIRST_ENDS) {
@@ -94,10 +98,46 @@ final class Streams {
             boolean isExpiry = error.getKey().lifetime() == Lifetime.EXPIRED;
             long early = Arrays.stream(counts(error.getValue(), _ -> true), 0, end).sum();
             // Without requests, nothing shows that such calls did not use to succeed.
-            if (isExpiry || (!route.route().isEmpty() && early >= REGULAR_SHARE * (double) ends)) {
+            if ((isExpiry && mayExpire)
+                    || (!route.route().isEmpty() && early >= REGULAR_SHARE * (double) ends)) {
                 regularEnds.add(error.getKey());
             }
         }
+    }
+
+    /**
+     * Returns whether deadlines replace the successes of a route for a while. Such calls are long
+     * work that no longer finishes in time, and their deadline is not a regular end.
+     */
+    private boolean stopsSucceeding(List<Term> terms, long[] lasting) {
+        long[] failed =
+                counts(terms, key -> key.kind().isError() && key.lifetime() != Lifetime.SHORT);
+        long[] expired = counts(terms, key -> key.lifetime() == Lifetime.EXPIRED);
+        long successes = 0;
+        long expiredBefore = 0;
+        long expiredInARow = 0;
+        int first = 0;
+        int last = 0;
+        for (int step = 0; step < lasting.length; step++) {
+            if (lasting[step] > failed[step]) {
+                first = successes == 0 ? step : first;
+                last = step;
+                successes += lasting[step] - failed[step];
+                expiredBefore += expiredInARow + expired[step];
+                expiredInARow = 0;
+                continue;
+            }
+            expiredInARow += expired[step];
+            // Where deadlines are common, several come in a row by chance.
+            if (expiredInARow >= MISSED_SUCCESSES
+                    && successes >= MISSED_SUCCESSES * (expiredBefore + 1)) {
+                double usualRate = successes / (double) grid.seconds(first, last + 1);
+                if (usualRate * grid.seconds(last, step) >= MISSED_SUCCESSES) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     private long[] counts(List<Term> terms, Predicate<SeriesKey> test) {
