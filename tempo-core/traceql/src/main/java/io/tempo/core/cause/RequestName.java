@@ -18,7 +18,7 @@ final class RequestName {
     private final SpanTree tree;
     private final SpanTexts texts;
 
-    /** The server span whose request is followed; {@code NONE} above the first one. */
+    /** The span that received the request; {@code NONE} until the descent reaches one. */
     private int asked = SpanTree.NONE;
 
     /** Its path; null until it is needed. */
@@ -61,8 +61,8 @@ final class RequestName {
         int handler = root;
         int span = root;
         while (true) {
-            if (tree.is(span, SpanKind.SERVER)
-                    && (asked == SpanTree.NONE || askedPath().isEmpty())) {
+            boolean isEntry = tree.is(span, SpanKind.SERVER) || (span == root && mayBeJob(root));
+            if (isEntry && (asked == SpanTree.NONE || askedPath().isEmpty())) {
                 asked = span;
                 askedPath = null;
             }
@@ -99,6 +99,14 @@ final class RequestName {
     }
 
     /**
+     * A job or a consumer may belong to a service that is only named like a proxy, so its calls are
+     * tested like those of a server span.
+     */
+    private boolean mayBeJob(int root) {
+        return texts.proxyRole(root) == ProxyRole.GATEWAY && !tree.is(root, SpanKind.CLIENT);
+    }
+
+    /**
      * Returns the child that goes on with the request, or {@code NONE}. An application's span must
      * have only one that does any work. Of a proxy's calls the last one counts that can be the
      * request, since the others check credentials or were retried.
@@ -128,9 +136,7 @@ final class RequestName {
         return calls.length == 0 ? SpanTree.NONE : calls[calls.length - 1];
     }
 
-    /**
-     * Whether a span below which the request is not found may have passed it to another fragment.
-     */
+    /** Whether the span at which the descent ends may have a callee in another fragment. */
     private boolean mayGoOnElsewhere(int span) {
         return asked == SpanTree.NONE
                 || (!SpanTree.any(tree.children(span), tree::isOutgoing)
@@ -142,7 +148,7 @@ final class RequestName {
         if (asked == SpanTree.NONE) {
             return true;
         }
-        if (haveOtherMethods(span)) {
+        if (hasOtherMethod(span)) {
             return false;
         }
         String route = HttpPaths.in(texts.operation(span));
@@ -157,7 +163,7 @@ final class RequestName {
         return HttpPaths.isForwarded(askedPath(), path, route)
                 || (texts.isProxyProcess(asked)
                         && isSurelyProxy()
-                        && HttpPaths.endAlike(askedPath(), path));
+                        && HttpPaths.mayBeRewritten(askedPath(), path, route));
     }
 
     private String askedPath() {
@@ -176,18 +182,18 @@ final class RequestName {
         if (askedPath().isEmpty()) {
             return isSurelyProxy();
         }
-        return !haveOtherMethods(call) && (path.isEmpty() || isForwarded(path, path));
+        return !hasOtherMethod(call) && (path.isEmpty() || isForwarded(path, path));
     }
 
-    private boolean haveOtherMethods(int span) {
+    private boolean hasOtherMethod(int span) {
         String own = texts.ofSpan(asked, Conventions.HTTP_METHOD).text();
         String other = texts.ofSpan(span, Conventions.HTTP_METHOD).text();
         return !own.isEmpty() && !other.isEmpty() && !own.equalsIgnoreCase(other);
     }
 
     /**
-     * Without paths to compare, a span's name must say nothing about the request, and its process
-     * must be a proxy's unless the name is only a method.
+     * Whether the span that received the request counts as a proxy's without comparing paths: it is
+     * a sidecar's, is named only by a method, or is a location of a known proxy.
      */
     private boolean isSurelyProxy() {
         ProxyRole role = texts.proxyRole(asked);

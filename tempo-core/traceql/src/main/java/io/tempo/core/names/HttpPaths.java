@@ -56,11 +56,18 @@ public final class HttpPaths {
         return hasFixedPart || common == to.size();
     }
 
-    /** Whether two paths have the same last segment, which is enough if a proxy is known. */
-    public static boolean endAlike(String asked, String served) {
+    /**
+     * A weaker test than {@link #isForwarded}, for a known proxy. The paths have the same last
+     * segment, or the whole path was the stripped prefix, or the callee's route fits the path that
+     * was asked for, as it does behind a rewrite to {@code /index.php}.
+     */
+    public static boolean mayBeRewritten(String asked, String served, String route) {
         List<String> from = segments(asked);
         List<String> to = segments(served);
-        return !from.isEmpty() && !to.isEmpty() && from.getLast().equals(to.getLast());
+        if (from.isEmpty() || to.isEmpty()) {
+            return from.size() == 1;
+        }
+        return from.getLast().equals(to.getLast()) || isForwarded(asked, route, route);
     }
 
     /**

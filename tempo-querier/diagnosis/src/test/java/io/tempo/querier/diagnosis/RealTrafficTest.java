@@ -14,6 +14,7 @@ import static io.tempo.querier.diagnosis.SpanSource.Call.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
+import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
@@ -379,6 +380,12 @@ class RealTrafficTest {
                                 at("shop", "GET /orders/*", "/orders/17", session("shop"))
                                         .failing("no")),
                         "shop in GET /orders/*"),
+                Arguments.of(
+                        at("nginx", "/", "/basket", failed.with("url.path", "/index.php")),
+                        "shop in GET /basket"),
+                Arguments.of(
+                        at("nginx", "/", "/shop", get("nginx", "/", failed.named("GET /"))),
+                        "shop in GET /"),
                 Arguments.of(ingress(graphQl("mutation", "Pay", "no")), "nginx in mutation Pay"),
                 Arguments.of(graphQl("mutation", "Pay", "no"), "api in mutation Pay"),
                 // These call a service, but handle their requests themselves.
@@ -406,6 +413,16 @@ class RealTrafficTest {
                         server("envoy-orders", 1, session("envoy-orders"))
                                 .named("shop.Orders/Push"),
                         "envoy-orders in shop.Orders/Push"),
+                Arguments.of(
+                        server("nginx-logs", 1, session("nginx-logs"))
+                                .named("process lines")
+                                .with(span -> span.setKind(SpanKind.SPAN_KIND_CONSUMER)),
+                        "nginx-logs in process lines"),
+                Arguments.of(
+                        server("envoy-control", 1, session("envoy-control"))
+                                .named("reload")
+                                .with(span -> span.setKind(SpanKind.SPAN_KIND_INTERNAL)),
+                        "envoy-control in reload"),
                 Arguments.of(
                         server("kong-sync", 1, session("kong-sync")).named("copy users"),
                         "kong-sync in copy users"),
@@ -445,6 +462,16 @@ class RealTrafficTest {
                 .flatMap(ErrorReport.Group::roots)
                 .extracting(ErrorReport.Root::operation)
                 .containsExactly("GET /basket");
+    }
+
+    @Test
+    void aKnownProxyThatIsAloneInItsBlockMayStripItsLocation() throws Exception {
+        Call root = at("nginx", "/shop/", "/shop/basket", BASKET.failing("no")).failing("502");
+
+        assertThat(errors(root, one -> one.getScopeSpans(0).getSpans(0).getParentSpanId().size()))
+                .flatMap(ErrorReport.Group::roots)
+                .extracting(ErrorReport.Root::operation)
+                .containsOnly("GET /basket");
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.tempo.core.index.facts.SpanDimensions;
 import io.tempo.core.index.facts.TraceFacts;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.names.HttpPaths;
+import io.tempo.core.names.Infrastructure;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.split.SourceId;
 import io.tempo.core.tempopb.TraceCause;
@@ -199,11 +200,17 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
                 .flatMap(JoinedTrace::routesOf)
                 .max(Map.Entry.comparingByValue())
                 .map(Map.Entry::getKey)
-                .filter(
-                        route ->
-                                top().proxy().isSidecar()
-                                        || HttpPaths.mayCover(top().operation(), route.operation()))
+                .filter(this::mayBePassedOnTo)
                 .orElse(null);
+    }
+
+    /** Facts have no paths, so only a known proxy is believed to have stripped its prefix. */
+    private boolean mayBePassedOnTo(SpanDimensions route) {
+        SpanDimensions root = top();
+        return root.proxy().isSidecar()
+                || (Infrastructure.isProxyService(root.service())
+                        && Infrastructure.isProxySpan(root.operation()))
+                || HttpPaths.mayCover(root.operation(), route.operation());
     }
 
     /** The routes at or below the orphans of a fragment, with the orphans' durations. */
