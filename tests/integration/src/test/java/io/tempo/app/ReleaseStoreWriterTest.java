@@ -152,11 +152,13 @@ overrides:
         try (var tempo = new Server("groups", QUICK_BLOCKS + KEEPS_INPUTS)) {
             tempo.send("day", 1, 9);
             tempo.send("mixed", mixedTraffic(1));
-            await("groups/store", "/meta.json", 2);
+            tempo.send("protocols", protocolTraffic(1));
+            await("groups/store", "/meta.json", 3);
             tempo.send("day", 10, 19);
             tempo.send("mixed", mixedTraffic(11));
-            await("groups/store", "/meta.json", 4);
-            await("groups/store/@index", "\\.idx", 2);
+            tempo.send("protocols", protocolTraffic(11));
+            await("groups/store", "/meta.json", 6);
+            await("groups/store/@index", "\\.idx", 3);
             tempo.process.terminate();
         }
         options = List.of();
@@ -178,6 +180,45 @@ overrides:
         shared.getResourceSpansBuilder(0).getScopeSpansBuilder(0).addSpans(client);
         call(shared).setFlags(SpanFields.SHARED_ID_FLAG);
         return probe.mergeFrom(sampled.build()).mergeFrom(shared.build()).build();
+    }
+
+    /**
+     * A GraphQL operation that fails, a WebSocket, a stream that ends at its deadline, and a span
+     * with the weight 1 below a root with the weight 4.
+     */
+    private TracesData protocolTraffic(int first) {
+        TracesData.Builder graphQl = store.trace(first).toBuilder();
+        root(graphQl).setName("POST /graphql");
+        Span.Builder operation =
+                call(graphQl)
+                        .setName("mutation Pay")
+                        .setKind(Span.SpanKind.SPAN_KIND_INTERNAL)
+                        .addAttributes(
+                                ReleaseStore.attribute("graphql.operation.type", "mutation"));
+        graphQl.getResourceSpansBuilder(0).getScopeSpansBuilder(0).addSpans(operation.build());
+        graphQl.removeResourceSpans(1);
+
+        TracesData.Builder socket = store.trace(first + 1).toBuilder().removeResourceSpans(1);
+        root(socket)
+                .setName("GET /chat")
+                .addAttributes(ReleaseStore.attribute("http.response.status_code", "101"));
+
+        TracesData.Builder stream = store.trace(first + 2).toBuilder().removeResourceSpans(1);
+        root(stream)
+                .setName("shop.Flags/Watch")
+                .setEndTimeUnixNano(
+                        root(stream).getStartTimeUnixNano() + Duration.ofMinutes(3).toNanos())
+                .addAttributes(ReleaseStore.attribute("rpc.system", "grpc"))
+                .getStatusBuilder()
+                .setMessage("deadline exceeded");
+
+        TracesData.Builder sampled = store.trace(first + 3).toBuilder();
+        root(sampled).addAttributes(ReleaseStore.attribute("SampleRate", "4"));
+        call(sampled).addAttributes(ReleaseStore.attribute("SampleRate", "1"));
+        return graphQl.mergeFrom(socket.build())
+                .mergeFrom(stream.build())
+                .mergeFrom(sampled.build())
+                .build();
     }
 
     private static Span.Builder call(TracesData.Builder trace) {

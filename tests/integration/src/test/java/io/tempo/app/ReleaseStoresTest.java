@@ -249,6 +249,10 @@ final class ReleaseStoresTest {
         return releasesSince("0.10");
     }
 
+    static Stream<String> releasesSince011() throws IOException {
+        return releasesSince("0.11");
+    }
+
     private static Stream<String> releasesSince(String first) throws IOException {
         return releases().stream()
                 .filter(release -> Version.parse(release).compareTo(Version.parse(first)) >= 0);
@@ -280,6 +284,28 @@ final class ReleaseStoresTest {
             assertThat(tempo.get("mixed", "/api/map?" + tempo.parameters("{ }")).path("edges"))
                     .extracting(edge -> edge.path("calls").asLong())
                     .containsExactly(2L * (4 + 1));
+        }
+    }
+
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("releasesSince011")
+    void groupsKeepGraphQlOperationsStreamsAndOwnWeights(String release) throws Exception {
+        unpack(release);
+        try (var tempo = new Server("groups", "empty", FOLDER)) {
+            tempo.counts("protocols", "{ }", 2 * (2 + 1 + 1 + 2));
+            String weighted = "{ } | count_over_time() with (extrapolate=true)";
+            assertThat(
+                            tempo.get(
+                                            "protocols",
+                                            "/api/metrics/query?" + tempo.parameters(weighted))
+                                    .at("/series/0/value")
+                                    .asLong())
+                    .isEqualTo(2 * (2 + 1 + 1 + 4 + 1));
+            assertThat(
+                            tempo.get("protocols", "/api/errors?" + tempo.parameters("{ }"))
+                                    .findValues("roots"))
+                    .flatMap(roots -> roots.findValuesAsText("operation"))
+                    .containsExactlyInAnyOrder("mutation Pay", "shop.Flags/Watch");
         }
     }
 
