@@ -123,7 +123,7 @@ final class NamingRules {
 
     private boolean hasStreams() throws IOException {
         return has(ofSpans(Conventions.HTTP_STATUS), "101"::equals)
-                || (hasAny(ofSpans(Conventions.RPC_SYSTEM))
+                || (hasAny(ofSpans(Conventions.RPC))
                         && summary.mayHaveSpanOf(Duration.ofMinutes(1)));
     }
 

@@ -145,6 +145,10 @@ public final class Conventions {
     public static final List<String> STATEMENT =
             List.of("db.query.text", "db.statement", "sql.query", "jdbc.query[0]");
 
+    /** A span with any of these attributes is an RPC. */
+    public static final List<String> RPC =
+            Stream.of(RPC_SYSTEM, RPC_SERVICE, RPC_STATUS).flatMap(List::stream).toList();
+
     public static final String GRAPHQL_TYPE = "graphql.operation.type";
     public static final String GRAPHQL_NAME = "graphql.operation.name";
 

@@ -102,16 +102,16 @@ public final class ConfigLoader {
         return loader.finish(line, true, true);
     }
 
-    /** The problem itself needs no change of the file, since the conversion removes it. */
+    /** Rewords the problem that reveals a Tempo 2 file. The conversion fixes it, so the user need not. */
     private static ConfigProblem asSignOfTempoTwo(ConfigProblem problem) {
         return new ConfigProblem(
                 problem.position(),
                 problem.path(),
-                "is not valid in Tempo 3, so the file is converted as one of Tempo 2. For that, only"
-                        + " the following must be changed");
+                "is not valid in Tempo 3, so the file is converted from Tempo 2. The conversion needs"
+                        + " only the following changes");
     }
 
-    /** A file for Tempo 2.6 may be valid as it is, but relied on other addresses. */
+    /** A file for Tempo 2.6 may be valid as it is, but its receivers listened on all interfaces by default. */
     private void warnOfReceivers(YamlNode.Mapping root, CommandLine line) {
         YamlTree tree = YamlTree.of(root);
         line.settings().forEach(flag -> tree.put(flag.path(), YamlTree.plain(flag.value())));

@@ -235,7 +235,10 @@ final class FactBuilder {
         }
     }
 
-    /** Returns the span that names a request; -1 if nothing speaks for or against its top span. */
+    /**
+     * Returns the span that names a request. It is the top span if a possible proxy handled the
+     * request itself, and -1 if the fragment has no better name than that of its top span.
+     */
     private int namingSpan(int trace, int top) {
         int named = -1;
         if (methods.applyAsInt(sentNames.ids()[top]) != NameList.NONE

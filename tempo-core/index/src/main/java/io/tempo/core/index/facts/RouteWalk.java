@@ -116,7 +116,7 @@ public final class RouteWalk {
      */
     private int[] routes = {};
 
-    /** For each such span, whether its request consists of what may be a stream. */
+    /** For each such span, whether a long RPC or an upgraded connection fills its request. */
     private boolean[] isLongLived = {};
 
     private int[] path = {};
@@ -331,7 +331,7 @@ public final class RouteWalk {
                                     1,
                                     totals[span])
                             : NONE;
-            // Its messages still count, since they tell how many a consumer should receive.
+            // The messages that a connection sends still count, since consumers expect them.
             if (types[span].isWait()
                     || (!isTimed && (call == NONE || kindOf(call) != Kind.SENDING))) {
                 seriesOf[span] = NONE;
@@ -360,12 +360,9 @@ public final class RouteWalk {
      * @param other the span at the other end of a call or a queue, or {@code NONE}
      */
     private int add(Kind kind, int span, int other, int moreCalls, long moreNanos) {
+        long pair = TraceOrder.mix((long) typeNumbers[entry] << Integer.SIZE | typeNumbers[span]);
         long combination =
-                TraceOrder.mix(
-                                TraceOrder.mix(
-                                                (long) typeNumbers[entry] << Integer.SIZE
-                                                        | typeNumbers[span])
-                                        + typeNumbers[routes[entry]])
+                TraceOrder.mix(pair + typeNumbers[routes[entry]])
                         + ((other == NONE ? -1L : typeNumbers[other]) << Byte.SIZE
                                 | (isLongLived[entry] ? 1 << 6 : 0)
                                 | (isProbe ? 1 << 7 : 0)

@@ -100,14 +100,14 @@ public record SeriesKey(
     }
 
     /**
-     * What the requests or errors of a series say about streams, which only a route's history can
-     * tell from calls that hang. It is stored at the end of {@link #error}, where release 0.10 can
-     * read it.
+     * Whether a series counts connections that stayed open. Only a route's history tells whether
+     * these are streams or calls that hang. The mark is appended to {@link #error}, so that release
+     * 0.10 can still read the key.
      */
     public enum Lifetime {
-        /** They are not those of connections that stay open. */
+        /** The series counts ordinary requests or their errors. */
         SHORT(""),
-        /** They are those of RPCs that lasted for minutes, or of upgraded HTTP connections. */
+        /** The series counts RPCs that lasted for minutes, or upgraded HTTP connections. */
         LONG("~long"),
         /** As {@link #LONG}, and the error is a deadline or a cancellation. */
         EXPIRED("~expired");

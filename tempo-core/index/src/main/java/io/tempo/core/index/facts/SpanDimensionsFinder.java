@@ -35,10 +35,6 @@ import java.util.stream.Stream;
 final class SpanDimensionsFinder {
     private static final List<SpanKind> KINDS = List.of(SpanKind.values());
     private static final String SWITCHING_PROTOCOLS = "101";
-    private static final List<String> RPC_KEYS =
-            Stream.of(Conventions.RPC_SYSTEM, Conventions.RPC_SERVICE, Conventions.RPC_STATUS)
-                    .flatMap(List::stream)
-                    .toList();
 
     private final List<SpanDimensions> types = new ArrayList<>();
     private final int[] numbers;
@@ -91,7 +87,7 @@ final class SpanDimensionsFinder {
                         AttributeScope.SPAN,
                         codeKeys,
                         code -> code.equals(SWITCHING_PROTOCOLS) ? code : "response");
-        rpcs = codes.attribute(table, AttributeScope.SPAN, RPC_KEYS, _ -> "RPC");
+        rpcs = codes.attribute(table, AttributeScope.SPAN, Conventions.RPC, _ -> "RPC");
         durations = table.numbers(NumberField.SPAN_DURATION);
         graphQl = new GraphQlRoutes(table, services, operations);
         polls =

@@ -117,7 +117,7 @@ final class ErrorDescriber {
         Set<String> ofOthers = detected.fault().errorsOfOthers();
         List<ErrorReport.Group> own =
                 groups.stream().filter(group -> !ofOthers.contains(group.idWithoutLog())).toList();
-        // The other incidents may be less severe, so this one must not vanish.
+        // An incident without groups is not listed, although it may be the most severe one.
         return own.isEmpty() ? groups : own;
     }
 
