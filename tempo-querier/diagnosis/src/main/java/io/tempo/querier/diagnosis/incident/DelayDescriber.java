@@ -69,7 +69,7 @@ record DelayDescriber(
                 expected += delay.slow().stored();
             }
         }
-        return SlowRequests.of(filteredTraces, buckets, expected);
+        return SlowRequests.of(filteredTraces, detected.series().byStoredKey(buckets), expected);
     }
 
     private String title(DelayAnomaly measured) {
