@@ -41,11 +41,11 @@ import java.util.stream.IntStream;
  * <ol>
  *   <li>A few stripes are read, if the value index has located the wanted value in them.
  *   <li>The flat table answers, if it has all columns.
- *   <li>A few traces are read, if the flat table finds them for one of the query's filters, or the
- *       one column of an attribute with many values does, or those of exceptions, or the time
- *       range. They come from the copy file if it has them all.
- *   <li>The flat table answers, with the attributes that it lacks from the block. A search never
- *       does this.
+ *   <li>Only a few traces are read, if one condition excludes all others. That condition is tested
+ *       on the flat table, on the column of one high-cardinality attribute, on the columns of
+ *       exceptions, or on the traces' times. The traces come from the copy file if it has them all.
+ *   <li>The flat table answers, and the attributes that it lacks are read from the block. A search
+ *       never does this.
  *   <li>The row group is scanned.
  * </ol>
  */

@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
  * so that the rest of a large trace is never turned into objects. {@link
  * io.tempo.core.otlp.TraceCombiner} later cuts the page to its exact size.
  *
- * @param spans in the order in which they were given
+ * @param spans the selected spans, in their original order
  * @param next the position of the first span that was left out for lack of room
  */
 // The array is passed on and never compared.

@@ -20,7 +20,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Gives groups of errors the top of the stack trace of their newest example. */
+/**
+ * Adds the first frames of a stack trace to each error group. They come from the group's newest
+ * example.
+ */
 final class McpStackTraces {
 
     /** Each costs the lookup of a trace. */

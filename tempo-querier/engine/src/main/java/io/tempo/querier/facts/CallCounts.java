@@ -37,7 +37,7 @@ import java.util.function.UnaryOperator;
  * Counts the calls between services and the requests that each service receives, for the service
  * map. Calls are counted with a histogram of their durations. Beyond a memory budget, the rarest
  * targets of each service are counted together as {@link #OTHER_TARGETS}, successful calls first.
- * If that is not enough, durations lose precision, and at last the rarest called services are
+ * If that is not enough, durations lose precision, and finally the rarest called services are
  * counted together too. Not thread-safe.
  */
 public final class CallCounts {

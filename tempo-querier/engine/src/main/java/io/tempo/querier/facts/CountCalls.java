@@ -4,8 +4,8 @@ import io.tempo.core.counts.CountTable;
 import io.tempo.querier.facts.join.FragmentJoin;
 
 /**
- * A step of a join in a querier. It counts spans and calls, including the calls whose two spans are
- * in different sources.
+ * A {@link JoinQuery} that counts spans and calls, including the calls whose two spans are in
+ * different sources.
  */
 public record CountCalls(CountSpans ofSources) implements JoinQuery<CountCalls.Result> {
 

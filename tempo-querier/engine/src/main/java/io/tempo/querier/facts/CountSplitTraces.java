@@ -7,7 +7,7 @@ import io.tempo.querier.facts.join.JoinedTrace;
 import io.tempo.querier.facts.scan.SelectedTraces;
 
 /**
- * A step of a join in a querier. It joins the selected split traces, and counts them.
+ * A {@link JoinQuery} that joins the selected split traces, and counts them.
  *
  * @param skipped the keys of the traces that the query-frontend counts itself
  * @param withErrorDetails see {@link CountTraces#withErrorDetails}

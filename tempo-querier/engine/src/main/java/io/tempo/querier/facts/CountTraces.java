@@ -20,8 +20,8 @@ import java.util.List;
  * {@code tests} match the spans that it sees. The query-frontend combines these reports, and
  * decides whether the whole trace passes.
  *
- * @param selectedTraces the traces to count. Its list of matching traces in several blocks is still
- *     empty, since this query helps to find them
+ * @param selectedTraces the traces to count. It selects no split traces yet, since this query helps
+ *     to find those that match
  * @param tests TraceQL searches, which are the filter and simpler conditions that follow from it;
  *     at most 30
  * @param withIds whether the result list includes the trace ids

@@ -7,8 +7,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A step of a join in a querier. It finds the traces that may be split, and returns them as Bloom
- * filters.
+ * A {@link JoinQuery} that finds the traces that may be split, and returns them as Bloom filters.
  *
  * @param maxRows if the sources have more orphans, only their number is returned
  */

@@ -20,7 +20,7 @@ import java.util.stream.LongStream;
  * to send to every job.
  *
  * @param traces the traces that have an orphan, by the hash of their id and tenant
- * @param withErrors those of the traces that have an error in the same block as an orphan
+ * @param withErrors the traces that have both an orphan and an error in one block
  * @param parents the missing parents of the orphans, by their {@link #keyOf key}
  * @param count the number of orphans
  * @param withRandomIds how many of them come from blocks with {@linkplain FactSource#hasRandomIds

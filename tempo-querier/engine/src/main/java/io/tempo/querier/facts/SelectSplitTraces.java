@@ -13,8 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A step of a join in a querier. It joins the split traces, and returns the fragments of the few
- * that the query-frontend needs, such as those of a sample.
+ * A {@link JoinQuery} that joins the split traces, and returns the fragments of the few that the
+ * query-frontend needs, such as those of a sample.
  *
  * @param skipped the keys of the traces that the query-frontend has already
  * @param limit the most traces to return

@@ -37,8 +37,8 @@ import java.util.function.Predicate;
 
 /**
  * Calls the {@link ReadPlanner} for one query, and runs jobs to get the statistics that the planner
- * asks for. It keeps the times of blocks and the hash ranges of live-stores for the query's later
- * plans. For the query's thread.
+ * asks for. It keeps the time distributions of blocks and the hash ranges of live-stores for the
+ * query's later plans. For the query's thread.
  */
 public final class Planning {
 

@@ -13,7 +13,7 @@ import java.util.List;
  * Which sums of day files an {@link IndexTask.Sum} adds up. Times are unix seconds; each range
  * includes its start and excludes its end. Immutable.
  *
- * @param <T> the type of the terms in its answer
+ * @param <T> the type of the sums in its result
  */
 public sealed interface SumsQuery<T extends Cacheable> {
 

@@ -23,21 +23,23 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Draws a stratified sample of the blocks of a long time range. Of 6,000 blocks, two have a
- * five-minute outage, so a uniform sample would miss it, or else multiply it by hundreds. The error
- * counts of each block are known, and divide the blocks into strata:
+ * Draws a stratified sample of the blocks of a long time range. A five-minute outage may lie in two
+ * of 6,000 blocks. A uniform sample would miss it, or else overestimate it hundreds of times. The
+ * error counts of each block are known, and divide the blocks into strata:
  *
  * <ol>
  *   <li>A <em>burst</em> is a run of blocks that have far more of an error than the range has on
  *       average. The largest bursts get up to half of the sample, and short ones are read whole.
  *   <li>The other blocks are divided by time into runs of equally many traces. One block of each is
  *       drawn, with a probability in proportion to its traces.
- *   <li>A sample for counting errors also gets a block for each error that it still lacks.
+ *   <li>If the sample is for counting errors, blocks are added for the errors that no drawn block
+ *       has.
  * </ol>
  *
- * <p>Unlike a {@link ScanSample}, this draws so few blocks that each can be read in several passes
- * and with its neighbours, and each has a weight of its own, since a group of errors has no time
- * step to be scaled by. Both use {@link ErrorBursts} and {@link SourceTimes}.
+ * <p>This draws far fewer blocks than a {@link ScanSample}, because the diagnosis reads each
+ * several times, and its neighbours too. It weights blocks instead of time intervals, because the
+ * total of an error group belongs to no interval. Both use {@link ErrorBursts} and {@link
+ * SourceTimes}.
  *
  * <p>The same blocks give the same sample, so the requests of a page agree. Immutable.
  */

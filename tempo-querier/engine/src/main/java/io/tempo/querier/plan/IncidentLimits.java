@@ -6,7 +6,8 @@ package io.tempo.querier.plan;
  * small sample of blocks, and the search stops when it has used up its jobs. Immutable.
  *
  * @param isLong whether the range exceeds six hours, and has too many blocks to give each a job
- * @param isLarge whether the range and the day before it together have too many blocks for that
+ * @param isLarge whether the range and the day before it together have too many blocks to give each
+ *     a job
  */
 public record IncidentLimits(boolean isLong, boolean isLarge) {
 

@@ -5,18 +5,19 @@ import io.tempo.core.split.FragmentSource;
 import java.util.List;
 
 /**
- * The thresholds beyond which the planner lets a query read only a part of its data. The components
- * are those that tests lower. Samples that a job draws within a table are sized elsewhere: that of
- * {@code compare()} in {@code SeriesTask}, and that of the hint {@code sample} in {@code Sampling}.
- * Immutable.
+ * The thresholds beyond which the planner lets a query read only a part of its data. Those that
+ * tests need to lower are record components, and the others are constants. Samples that a job draws
+ * within a table are sized elsewhere: that of {@code compare()} in {@code SeriesTask}, and that of
+ * the hint {@code sample} in {@code Sampling}. Immutable.
  *
  * @param maxTraces the diagnosis samples a range with more traces, or with half as many if it has a
  *     filter, which costs about as much again. The default is two hours at 30,000 spans a second
- * @param pageTraces up to this size, one join of a UI page's range is cheaper than a join for each
- *     part of it
+ * @param pageTraces up to this many traces, the split traces of a UI page's whole time range are
+ *     joined once, instead of separately for each incident
  * @param baselineTraces an incident's baseline is shortened to this size, since a comparison draws
  *     only about a hundredth of it
- * @param sampleTraces enough for route series and for the frequencies of attribute values
+ * @param sampleTraces the size of a sample from which route series or the frequencies of attribute
+ *     values are estimated
  * @param testedSplitTraces the most split traces whose spans are read to test a filter such as
  *     {@code {a} >> {b}}
  * @param unsureTraces the most split traces whose spans are read because their facts do not tell

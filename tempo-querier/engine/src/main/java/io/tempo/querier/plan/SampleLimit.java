@@ -5,14 +5,15 @@ import io.tempo.core.counts.CountKey;
 import java.util.function.Predicate;
 
 /**
- * How many blocks the diagnosis reads if it samples blocks. A block costs a job in each pass, so
- * callers with many passes choose fewer; {@link ReadBudget} has the usual limits.
+ * How many blocks the diagnosis reads if it samples blocks. Each query on the sample costs a job
+ * for each block, so callers with many queries choose fewer blocks; {@link ReadBudget} has the
+ * usual limits.
  *
  * @param blocks the most blocks that are counted
  * @param neighbours the most further blocks that are read to complete split traces
  * @param isForced whether to sample even a range that is short enough to be read completely
  * @param focus the errors that the sample should have before all others
- * @param needed the only errors that the caller counts, so that fewer blocks may do
+ * @param needed the errors that the caller counts; if they are few, one block for each may suffice
  */
 public record SampleLimit(
         int blocks,

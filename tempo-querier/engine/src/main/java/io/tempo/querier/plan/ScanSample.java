@@ -33,12 +33,12 @@ import java.util.function.ToDoubleFunction;
  * A sample of the scans of a metrics query, for the hint {@code scan_traces}. The scans of stored
  * blocks are drawn evenly over time, with at least one for each interval, and their series are
  * scaled up to the traces of all scans in the interval ({@link SourceTimes}). Recent data is
- * scanned completely, and so are the blocks with the largest bursts of errors, or at the time that
- * {@code compare} selects.
+ * scanned completely. So are the blocks with the largest bursts of errors, or those in the time
+ * range that {@code compare} selects.
  *
  * <p>A chart needs data in every interval, and reads it in one pass without joins. So this draws
- * hundreds of row groups and weights intervals, where {@link BlockSampler} draws a few whole blocks
- * and weights these.
+ * hundreds of row groups, and each interval gets a weight. In contrast, {@link BlockSampler} draws
+ * a few whole blocks, and each block gets a weight.
  */
 public final class ScanSample implements Coverage {
 

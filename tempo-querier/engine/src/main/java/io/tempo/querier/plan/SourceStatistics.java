@@ -22,7 +22,8 @@ import java.util.function.ToDoubleFunction;
  *
  * @param features the features that some connected querier supports
  * @param matches tells whether a source may have traces that pass the request's filter
- * @param errors a list of blocks, and their errors by the position of each block in that list
+ * @param errors the precomputed error counts of some blocks, each identified by its position in the
+ *     list of these blocks
  * @param recentRanges the hash ranges of the live-stores that have reported theirs
  */
 public record SourceStatistics(

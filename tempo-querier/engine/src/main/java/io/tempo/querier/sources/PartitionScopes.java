@@ -24,8 +24,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The scopes of jobs on recent data in other processes. Each names the stored blocks of a list, so
- * that the spans in these are left out. Thread-safe.
+ * Creates the scopes of jobs on recent data in other processes. Each scope names the blocks that the query reads from the store, so that the other process leaves their spans out. Thread-safe.
  */
 final class PartitionScopes {
 

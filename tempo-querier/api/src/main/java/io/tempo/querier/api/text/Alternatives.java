@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Proposes queries that the user may have meant by one that finds nothing. It takes the conditions
- * that the query's first filter joins with {@code &&}, and each proposal changes one of them.
+ * Proposes other queries when the user's query finds nothing. It takes the conditions that the
+ * query's first filter joins with {@code &&}, and each proposal changes one of them.
  */
 public final class Alternatives {
 

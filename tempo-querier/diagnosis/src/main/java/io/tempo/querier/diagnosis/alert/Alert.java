@@ -11,7 +11,7 @@ import java.time.Instant;
  * An alert as it is sent to Alertmanager.
  *
  * @param latest the fault as it was last seen
- * @param isLost whether later searches have not found the fault, nor its recovery
+ * @param isLost whether the fault has disappeared from later searches without a sign of recovery
  * @param endsAt when the alert is resolved, unless it is renewed before
  */
 record Alert(Labels labels, FaultState latest, boolean isLost, Instant startsAt, Instant endsAt) {

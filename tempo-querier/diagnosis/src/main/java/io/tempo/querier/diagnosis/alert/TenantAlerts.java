@@ -22,9 +22,9 @@ import java.util.Optional;
 
 /**
  * Turns the faults of one tenant into alerts, and remembers these between searches. So an alert
- * keeps firing when a search fails, and when its fault moves to another culprit, becomes more
- * severe or gets no requests. After a restart, the alerts are read back from Alertmanager.
- * Thread-safe.
+ * keeps firing when a search fails. It also keeps firing when another service is blamed for its
+ * fault, when the fault becomes more severe, or when requests stop. After a restart, the alerts are
+ * read back from Alertmanager. Thread-safe.
  */
 final class TenantAlerts {
 

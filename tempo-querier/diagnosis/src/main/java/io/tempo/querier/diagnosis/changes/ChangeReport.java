@@ -14,8 +14,8 @@ import java.util.List;
  *     top three findings and their ancestors
  * @param values the attribute values in the operations of the top three findings; empty unless they
  *     were requested
- * @param attributePlan null if attributes were read. Otherwise the two lists before and {@link
- *     Finding#shared} are empty, and this is the {@link AttributePlan} for reading them
+ * @param attributePlan null if attributes were read. Otherwise {@code attributes}, {@code values}
+ *     and {@link Finding#shared} are empty, and this is the {@link AttributePlan} for reading them
  * @param tree the merged call tree of both samples, in depth-first order
  */
 public record ChangeReport(

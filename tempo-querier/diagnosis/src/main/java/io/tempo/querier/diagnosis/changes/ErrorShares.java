@@ -18,8 +18,8 @@ import java.util.stream.Stream;
  * The share of an operation's calls in which an error begins, in the baseline and in the current
  * traces. Errors that the operation only passes on belong to another operation.
  *
- * @param failed how much of the difference between the two shares comes from errors that may fail
- *     requests
+ * @param failed the part of {@code after - before} that is due to errors that may fail a request,
+ *     as opposed to harmless ones
  */
 record ErrorShares(OperationNodes nodes, double before, double after, double failed) {
 

@@ -18,8 +18,8 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * The nodes of one operation in a call tree. Each node's current calls are compared with its own
- * baseline calls, and both are weighted by the node's current requests. So a changed mix of call
- * paths does not look like a change of the operation.
+ * baseline calls. The nodes are then averaged with the same weights on both sides, which are their
+ * current requests. So a changed mix of call paths does not look like a change of the operation.
  *
  * @param nodes the one with the most current requests first
  * @param allRequests the estimated number of all current requests

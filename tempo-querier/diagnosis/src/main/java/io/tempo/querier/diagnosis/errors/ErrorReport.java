@@ -10,8 +10,8 @@ import java.util.List;
  * The errors in the traces that a filter selects, as {@code /api/errors} returns them. All counts
  * are numbers of traces.
  *
- * @param failedRequests this and the next four fields count the requests with errors by their
- *     {@link io.tempo.core.cause.Outcome}
+ * @param failedRequests the requests that failed. The next four fields count the other requests
+ *     with errors, one for each {@link io.tempo.core.cause.Outcome}
  * @param backgroundTraces traces with errors that are not requests, such as lone calls and
  *     connections
  * @param incompleteRequests requests that are in no group, because the span in which their error

@@ -6,8 +6,8 @@ import io.tempo.querier.diagnosis.incident.series.Period;
 import java.util.Map;
 
 /**
- * A period in which one subject, such as an error or the time spent in a dependency, differed from
- * its baseline.
+ * A period in which one time series differed from its baseline, such as the rate of an error or the
+ * time spent in a dependency.
  */
 sealed interface Anomaly permits ErrorAnomaly, DelayAnomaly, SilenceAnomaly {
 

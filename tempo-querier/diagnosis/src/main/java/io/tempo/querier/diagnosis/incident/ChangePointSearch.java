@@ -18,10 +18,10 @@ import java.util.stream.IntStream;
  * Finds the periods in which far more requests failed or were slow than in the hour before. Such
  * requests are called "bad" here, and a {@link Signal} tells which they are.
  *
- * <p>A candidate period begins at a time step with too many bad requests. It is compared with the
- * hour before that step for as long as it lasts. Its start and end are the ones with the highest
- * likelihood ratio (Levin and Kline, "The cusum test of homogeneity", 1985). So a period depends
- * only on the time around it, and not on the range that was queried.
+ * <p>A candidate period begins at a time step with too many bad requests. The hour before that step
+ * remains the baseline for the whole period. The period's start and end are the ones with the
+ * highest likelihood ratio (Levin and Kline, "The cusum test of homogeneity", 1985). So a period
+ * depends only on the time around it, and not on the range that was queried.
  */
 final class ChangePointSearch {
 

@@ -12,9 +12,9 @@ import java.util.stream.Collectors;
  *
  * @param id the ID of the incident
  * @param namespace see {@link AffectedNamespace}; "" if it is unknown, or was not described
- * @param kind the symptom that makes the fault so severe; never {@link IncidentKind#FAILING}
- * @param suspects everything to which a symptom points. The culprit may move among these while the
- *     fault goes on
+ * @param kind the symptom that determines the fault's severity; never {@link IncidentKind#FAILING}
+ * @param suspects the services and dependencies to which the symptoms point. The one that is
+ *     blamed, the culprit, may change while the fault lasts
  * @param since the start of the fault's first occurrence
  * @param end the last time at which the fault showed
  * @param incident empty if it was not described

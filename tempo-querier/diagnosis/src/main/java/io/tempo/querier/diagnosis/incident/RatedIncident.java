@@ -11,8 +11,8 @@ import java.util.function.Predicate;
  * An incident with its severity. A fault that recurs is listed once for each occurrence, but its
  * occurrences are rated together, and share one alert.
  *
- * @param first the first of the occurrences with this severity; for most incidents, the incident
- *     itself
+ * @param first the occurrence at which the fault reached this severity; the incident itself unless
+ *     the fault recurs
  * @param occurrences how often the fault has occurred from {@code first} up to this incident
  */
 record RatedIncident(

@@ -16,8 +16,8 @@ import java.util.function.IntToDoubleFunction;
  * @param expected the requests that should have arrived
  * @param arrived the requests that did
  * @param storedShare the share of the usual requests that a sampler keeps
- * @param exposureUntil maps a step to the time or the sent messages from the silence's start up to
- *     that step
+ * @param exposureUntil gives the time from the start of the silence to a step, or for a consumer
+ *     the messages sent in that time. Missing requests are assumed to be proportional to it
  */
 record SilenceAnomaly(
         SeriesKey subject,

@@ -18,7 +18,8 @@ import java.util.stream.Stream;
  * @param service the full name of the service
  * @param startSeconds the start of the outage's first whole step
  * @param failed the number of requests that have failed since then
- * @param growth the requests since then, divided by the requests before the outage
+ * @param growth the number of requests during the outage, divided by the number in the earlier part
+ *     of the range
  */
 record Outage(String service, long startSeconds, double failed, double growth) {
 

@@ -14,7 +14,7 @@ import io.tempo.querier.diagnosis.traces.FilteredTraces;
  * "40 of 100 traces". A sampler shows this by a threshold in the span's trace state.
  *
  * @param traces 100, or the number of all traces if there are fewer
- * @param withThreshold the share of sampled requests, as a number out of {@code traces}. It is
+ * @param withThreshold how many of {@code traces} were sampled before they were stored. It is
  *     rounded up, so it is at least 1 if any service samples
  */
 public record SamplingReport(int traces, long withThreshold) {

@@ -55,10 +55,11 @@ import java.util.stream.LongStream;
  * {@linkplain JoinGroups in queriers}. The {@link FactPlan} gives the weight of each block, and
  * {@link #marked} says which counts are estimates.
  *
- * <p>A method that throws {@link InterruptedException} runs its jobs at the first call. The counts
- * of traces, requests and errors may be asked for in any order. Call {@link #warnings} last, since
- * it describes what has been counted. If a request runs short of memory, later counts combine more
- * of their rare entries, and mark them. Not thread-safe.
+ * <p>Counts are computed lazily: the first call that needs one runs jobs, and blocks until they
+ * end. The counts of traces, requests and errors may be asked for in any order. Call {@link
+ * #warnings} last, since it describes what has been counted. The counts of a request share its
+ * memory. If that runs short, those that are computed later merge more of their rare errors or
+ * calls into one entry, and mark the affected figures. Not thread-safe.
  */
 public final class FilteredTraces {
     /** The warning to show when traces were sampled before they were stored. */

@@ -22,8 +22,8 @@ import java.util.concurrent.TimeUnit;
  * query for all times. Only the blocks at the edges are then read again.
  *
  * <p>This applies to listing orphans, reading fragments, and counting errors. The cache still
- * misses if a result exceeds an eighth of it, or if the orphans have changed, since each query
- * after the listing contains their Bloom filter.
+ * misses if a result exceeds an eighth of the cache's size, or if the orphans have changed. That is
+ * because the queries for fragments and errors contain a Bloom filter of the orphans.
  */
 final class InnerBlocks {
     /** Steps are numbered by an int, so they begin at a multiple of this, about half a year. */

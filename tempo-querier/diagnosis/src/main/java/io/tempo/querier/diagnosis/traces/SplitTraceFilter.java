@@ -17,8 +17,9 @@ import java.util.Set;
 /**
  * Decides which of the traces that are stored in several blocks pass a filter. Most filters select
  * a trace if they match its spans in any one block. A filter that relates spans, such as {@code {a}
- * >> {b}}, may match only across blocks. Then the blocks just narrow down the candidates, and up to
- * {@link DiagnosisSession#maxTested} of these are read and tested. Not thread-safe.
+ * >> {b}}, may match only across blocks. For such a filter, the matches of {@code {a}} and {@code
+ * {b}} in single blocks only give candidates. Up to {@link DiagnosisSession#maxTested} of these are
+ * read whole and tested. Not thread-safe.
  */
 final class SplitTraceFilter {
 

@@ -37,8 +37,8 @@ import java.util.stream.IntStream;
  *
  * <p>An index lacks most texts and times, so only plain cases are decided as {@code Cause} would
  * decide them from the full spans. In other cases, such as a time-out whose callee was still
- * running, the join guesses and marks its result as not sure. Each link between two fragments can
- * raise a doubt, and so can the trace as a whole; see {@link #isPlain}.
+ * running, the join guesses and marks its result as not sure. A result is sure only if each call
+ * between two fragments is a plain case, and {@link #isPlain} holds for the whole trace.
  */
 final class ErrorJoin {
     /**

@@ -17,8 +17,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Finds the calls of a split trace again from all its spans. That is needed if the trace is split
- * at a sidecar, where a call passes several fragments, or if only its root has its weight.
+ * Finds the calls of a split trace from the facts of all its spans. That is needed if the trace is
+ * split at a sidecar, so that one call crosses several fragments. It is also needed if only the
+ * root span has the trace's sampling weight, which the other fragments then lack.
  */
 public final class JoinedCalls implements CallSpans {
 

@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Finds the calls that a block misreads in Zipkin's model, where a server span has the id and the
+ * Corrects the calls of split traces in Zipkin's model, where a server span has the id and the
  * parent id of its client span. If A calls B and B calls C, the parent id of C's span is also the
- * id of A's client span. So a block without B's spans counts a call from A to C, and C's span is no
- * orphan there. Only all spans of the trace show this.
+ * id of A's client span. In a block without B's spans, C's span therefore seems to be a child of
+ * A's, and a false call from A to C is counted. It takes all spans of the trace to detect this.
  */
 public final class SharedIdCalls {
 

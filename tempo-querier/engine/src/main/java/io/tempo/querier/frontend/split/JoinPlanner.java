@@ -26,8 +26,8 @@ import java.util.function.BiFunction;
 /**
  * Plans the jobs that join split traces and evaluate the query on them. A job covers a range of
  * trace IDs in sources that are close in time, so it reads each page once for all its traces.
- * Fragments further apart than {@link FragmentSource#REACH} always go to different jobs, so that a
- * trace has the same rank on every page of a search.
+ * Fragments further apart than {@link FragmentSource#REACH} are never joined by the same job.
+ * Otherwise a trace's start, and so its rank, could differ between the pages of a search.
  */
 public final class JoinPlanner {
     /**

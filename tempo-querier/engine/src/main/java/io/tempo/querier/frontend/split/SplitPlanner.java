@@ -28,9 +28,9 @@ import java.util.stream.Collectors;
 /**
  * Plans the jobs that find the split traces of a query. Only traces with a fragment in a
  * <em>target</em> can match. A target is a source in the query's time range, or one that the
- * indexes do not exclude for one of the query's filters. Each job compares the trace ids of the
- * targets of some hours with those of the sources near them. A busy hour has one job for each hash
- * range.
+ * indexes do not exclude for one of the query's filters. Each job takes the targets of one or more
+ * hours, and compares their trace ids with those of the sources that are close in time. A busy hour
+ * has one job for each hash range.
  */
 final class SplitPlanner {
     /** A job has the targets of the longest of these periods that is within its limits. */
