@@ -179,7 +179,7 @@ final class BuilderSession implements AutoCloseable {
 
     private void sleepUntil(long unixMillis) throws InterruptedException {
         Set<Integer> before = partitions.numbers();
-        while (!stopping.getAsBoolean() && clock.millis() < unixMillis) {
+        while (!stopping.getAsBoolean() && isWithinACycle(unixMillis)) {
             partitions.idle(IDLE_STEP);
             if (partitions.all().stream().anyMatch(p -> p.isRetryDue(clock.millis()))
                     || !partitions.numbers().equals(before)) {
@@ -192,6 +192,12 @@ final class BuilderSession implements AutoCloseable {
                 tellStatus();
             }
         }
+    }
+
+    /** A later time means that the clock was set back, and waiting for it could take weeks. */
+    private boolean isWithinACycle(long unixMillis) {
+        long left = unixMillis - clock.millis();
+        return left > 0 && left <= size.cycle().toMillis();
     }
 
     /** Makes blocks of all sections that have ended. */
@@ -332,7 +338,7 @@ final class BuilderSession implements AutoCloseable {
                 }
                 if (ticked) {
                     // By the broker's clock, which may stamp it, the section is not over yet.
-                    p.openUntil(clock.millis() + TICK_AGAIN_MILLIS);
+                    p.openUntil(clock.millis() + TICK_AGAIN_MILLIS, clock.millis());
                     return Optional.empty();
                 }
                 if (!mayTick(p, cutter, spans)) {
@@ -422,7 +428,7 @@ final class BuilderSession implements AutoCloseable {
         long now = clock.millis();
         long over = cutter.endMillis() + settings.graceMillis();
         long nextLook = now + size.cycle().toMillis();
-        p.openUntil(Math.min(over, nextLook));
+        p.openUntil(Math.min(over, nextLook), now);
         return now < over && over <= nextLook + settings.graceMillis();
     }
 

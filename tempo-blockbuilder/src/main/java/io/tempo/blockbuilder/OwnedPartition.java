@@ -38,6 +38,9 @@ final class OwnedPartition {
     /** The next section is not looked at before this. */
     private long dueMillis = Long.MIN_VALUE;
 
+    /** When {@link #dueMillis} was set. An earlier time means that the clock was set back. */
+    private long dueSetMillis;
+
     private CommitTimes times;
     private Instant lastCommit = Instant.EPOCH;
 
@@ -176,7 +179,7 @@ final class OwnedPartition {
                 && !stuck
                 && lag() > 0
                 && endOffset != idleEnd
-                && nowMillis >= dueMillis
+                && (nowMillis >= dueMillis || nowMillis < dueSetMillis)
                 && !isWaiting(nowMillis);
     }
 
@@ -191,8 +194,9 @@ final class OwnedPartition {
     }
 
     /** The next section is open until then, as far as is known. */
-    void openUntil(long unixMillis) {
+    void openUntil(long unixMillis, long nowMillis) {
         dueMillis = unixMillis;
+        dueSetMillis = nowMillis;
     }
 
     /** The next section has no spans so far. */

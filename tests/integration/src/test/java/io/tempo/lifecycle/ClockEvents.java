@@ -77,6 +77,9 @@ final class ClockEvents {
                     model.oracle.spans().anyMatch(span -> span.state == State.QUEUED),
                     Mechanism.BACKLOG_WITH_WRONG_CLOCK);
         }
+        model.coverage.addIf(
+                process.name().startsWith("block-builder"),
+                Mechanism.BLOCK_BUILDER_WITH_WRONG_CLOCK);
         model.senders.clockHasJumped();
         if (random.nextInt(3) == 0) {
             model.faults.restart(process.name());

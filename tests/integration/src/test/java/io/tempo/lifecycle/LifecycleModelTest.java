@@ -2,6 +2,7 @@ package io.tempo.lifecycle;
 
 import static io.tempo.lifecycle.Mechanism.BACKLOG_WITH_WRONG_CLOCK;
 import static io.tempo.lifecycle.Mechanism.BLOCK_BUILDER_OVERTAKEN;
+import static io.tempo.lifecycle.Mechanism.BLOCK_BUILDER_WITH_WRONG_CLOCK;
 import static io.tempo.lifecycle.Mechanism.BLOCK_LOST_DURING_REDACTION;
 import static io.tempo.lifecycle.Mechanism.COUNTED_ERRORS;
 import static io.tempo.lifecycle.Mechanism.CRASH_IN_LONG_TICK;
@@ -370,6 +371,14 @@ class LifecycleModelTest {
     @FullSuite
     void spanAtEndOfRangeCounts() throws IOException {
         check("MONOLITHIC,6,PUSH:268,CLEAR:767,QUERY:725", SPAN_AT_END_OF_RANGE);
+    }
+
+    @Test
+    @FullSuite
+    void blockBuilderGoesOnAfterClockWasSetBack() throws IOException {
+        check(
+                "MICROSERVICES,334,PUSH:1,SET_CLOCK_AHEAD:303,RUN_MINUTES:1,CORRECT_CLOCKS,PUSH:2,CHECK_AT_REST",
+                BLOCK_BUILDER_WITH_WRONG_CLOCK);
     }
 
     // ---- runs by hand ----

@@ -35,6 +35,7 @@ enum Mechanism {
     UNDELETABLE_BLOCK,
     EXPIRY_WHILE_CLOCK_IS_AHEAD,
     BLOCK_BUILDER_OVERTAKEN,
+    BLOCK_BUILDER_WITH_WRONG_CLOCK,
 
     // The servers' log shows these.
     DELAYED_DELETION("Nothing of it is deleted for"),
