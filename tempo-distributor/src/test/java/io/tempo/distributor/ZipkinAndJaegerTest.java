@@ -373,9 +373,11 @@ class ZipkinAndJaegerTest {
         }
         String yaml =
                 "distributor: {receivers: {jaeger: {protocols: {thrift_compact: {endpoint:"
-                        + " 'localhost:%d'}}}}}";
+                        + " 'localhost:"
+                        + port
+                        + "'}}}}}";
         byte[] datagram = JaegerMessages.datagram(BATCH, true);
-        try (TestReceivers local = new TestReceivers(yaml.formatted(port));
+        try (TestReceivers local = new TestReceivers(yaml);
                 DatagramSocket socket = new DatagramSocket()) {
             socket.send(new DatagramPacket(datagram, datagram.length, ipv6, port));
             Eventually.until("the datagram is stored", () -> local.sink.spans() == 1);

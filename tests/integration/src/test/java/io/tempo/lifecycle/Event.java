@@ -16,7 +16,9 @@ enum Event {
     PUSH(14, model -> model.senders.push()),
     PUSH_BURST(4, model -> model.senders.pushBurst()),
     PUSH_WITH_WRONG_TIME(4, model -> model.senders.pushWithWrongTime()),
-    PUSH_EVEN_TRAFFIC(1, model -> model.senders.pushEvenTraffic()),
+    /** Replicas divide its traces among more blocks, which makes the estimate too noisy. */
+    PUSH_EVEN_TRAFFIC(
+            1, model -> model.senders.pushEvenTraffic(), MONOLITHIC, FOLDER, MICROSERVICES),
     RETRY(6, model -> model.senders.retry()),
     SEND_REDACTED_AGAIN(2, model -> model.senders.sendRedactedAgain()),
     FOLLOW(2, model -> model.senders.follow()),

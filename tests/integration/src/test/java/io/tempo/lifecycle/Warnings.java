@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
  */
 record Warnings(List<String> texts) {
 
-    private static final Pattern OF_DUPLICATES = Pattern.compile("Tempo 2");
+    private static final Pattern OF_DUPLICATES = Pattern.compile("Tempo 2|were sent twice");
     private static final Pattern OF_SAMPLE = Pattern.compile("Values are estimated from");
     private static final Pattern OF_BLOCK = Pattern.compile("block [0-9a-f-]{36}");
     private static final Pattern OF_RECENT_SPANS =

@@ -230,16 +230,15 @@ public final class Deployment {
 
     /** A client of the HTTP API of the query-frontend, or of a replica that is not paused. */
     public Client queryApi() {
-        return client(
-                processes("query-frontend").stream()
-                        .filter(p -> !p.isPaused())
-                        .findFirst()
-                        .orElseThrow());
+        return queryApis().getFirst();
     }
 
-    /** A client of the HTTP API of each query-frontend or replica. */
+    /** A client of the HTTP API of each query-frontend or replica that is not paused. */
     public List<Client> queryApis() {
-        return processes("query-frontend").stream().map(this::client).toList();
+        return processes("query-frontend").stream()
+                .filter(p -> !p.isPaused())
+                .map(this::client)
+                .toList();
     }
 
     /** A client of a random distributor's OTLP/HTTP receiver. */

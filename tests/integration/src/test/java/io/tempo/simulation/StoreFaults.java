@@ -6,10 +6,8 @@ import java.util.function.BiPredicate;
 /** Chooses the requests to the store that fail, by their operation and key. Thread-safe. */
 public final class StoreFaults {
 
-    private static final BiPredicate<String, String> NONE = (_, _) -> false;
-
-    private volatile BiPredicate<String, String> failing = NONE;
-    private volatile BiPredicate<String, String> unanswered = NONE;
+    private volatile BiPredicate<String, String> failing = (_, _) -> false;
+    private volatile BiPredicate<String, String> unanswered = (_, _) -> false;
 
     StoreFaults() {}
 
@@ -24,8 +22,8 @@ public final class StoreFaults {
     }
 
     public void heal() {
-        failing = NONE;
-        unanswered = NONE;
+        failing = (_, _) -> false;
+        unanswered = (_, _) -> false;
     }
 
     void beforeRequest(String operation, String key) throws IOException {

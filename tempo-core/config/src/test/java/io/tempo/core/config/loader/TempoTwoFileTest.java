@@ -107,10 +107,11 @@ final class TempoTwoFileTest {
     void migrationWarnsIfEntriesWouldGetAnotherRetention(String defaults, boolean warns) {
         String limits =
                 "overrides: {per_tenant_override_config: t.yaml, defaults: {compaction:"
-                        + " {block_retention: %s}}}";
+                        + " {block_retention: "
+                        + defaults
+                        + "}}}";
 
-        List<String> warnings =
-                ConfigMigration.migrate("old", OLD + limits.formatted(defaults)).warnings();
+        List<String> warnings = ConfigMigration.migrate("old", OLD + limits).warnings();
 
         assertThat(warnings.stream().anyMatch(line -> line.contains("block_retention")))
                 .isEqualTo(warns);
