@@ -63,6 +63,9 @@ import java.util.stream.Collectors;
  * Every step can be repeated, also by several instances at once. They never write the same file, so
  * their versions and configurations may differ. Downloads and uploaded blocks are kept from one
  * attempt to the next. {@link Leftovers} deletes the log. For one thread.
+ *
+ * <p>If several members take over at once, each builds blocks, but only the one that finishes first
+ * publishes them.
  */
 final class LogTakeover {
     private static final Logger LOG = LoggerFactory.getLogger(LogTakeover.class);

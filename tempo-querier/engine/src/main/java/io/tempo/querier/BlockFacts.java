@@ -29,8 +29,8 @@ import java.util.stream.IntStream;
 
 /**
  * Gives a job the facts of one row group. It reads them from the block's index, or builds them from
- * the spans if there is none. The facts, and the rows that each filter matches, are kept in the
- * block's column cache.
+ * the spans if the block has no index. The facts, and the rows that each filter matches, are kept
+ * in the block's column cache.
  */
 final class BlockFacts implements FactSource {
     /** A page of facts takes about this many times its stored bytes in memory. */

@@ -26,7 +26,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
  * Reads the index of one block for a job. If the index is missing or cannot be read, its methods
- * return nothing, and the job scans the block. For one thread.
+ * return nothing, and the job scans the block. Not thread-safe.
  */
 final class BlockIndexReader {
 

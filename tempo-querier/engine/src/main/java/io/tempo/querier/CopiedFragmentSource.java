@@ -21,8 +21,9 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * Reads the fragments of split traces from the trace copies in a block's index, and from the block
- * itself if a trace has no copy. For one thread at a time.
+ * Reads the fragments of split traces from one block. The block's index may have compact copies of
+ * these fragments, which are cheaper to read. A fragment without a copy is read from the block
+ * itself. The copies that one join reads may take a sixth of the memory pool. Not thread-safe.
  */
 final class CopiedFragmentSource implements FragmentReader {
 

@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Keeps the spans of a large trace between its pages. A trace is one row of a block and can only be
- * decoded whole, so without this cache the cost of a download grows with the square of its size.
- * Thread-safe.
+ * Caches the decoded spans of a large trace while a client downloads it page by page. A trace is
+ * one row of a block and can only be decoded whole, so without this cache every page would decode
+ * the whole trace again. Thread-safe.
  */
 final class DecodedTraces {
 

@@ -26,7 +26,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Runs one job of the diagnosis, which evaluates a query on the facts of a source. For one thread.
+ * Runs one job of the diagnosis, which evaluates a query on the facts of a source. Not thread-safe.
  */
 final class FactRun {
     /** Facts are not built for spans in memory that start more than this long after the window. */

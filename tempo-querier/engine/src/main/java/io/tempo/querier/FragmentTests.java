@@ -17,12 +17,12 @@ import java.util.List;
 
 /**
  * Tests the fragments of split traces while a search has their columns in memory anyway. If all
- * fragments of a trace fail the same test, the trace cannot match, and need not be joined. The
- * first test is the {@link LiteralSearch}. The others are the first filters of the query, such as
+ * fragments of a trace fail the same test, the trace cannot match, and need not be joined. One test
+ * is the {@link LiteralSearch}. The other tests are up to three span filters of the query, such as
  * {@code {a}} and {@code {b}} in {@code {a} >> {b}}.
  *
  * <p>If half of the traces are split and few match, this saves a quarter to a third of the CPU time
- * of such a search, and up to a quarter of its bucket reads. For one thread.
+ * of such a search, and up to a quarter of its bucket reads. Not thread-safe.
  */
 final class FragmentTests {
     private static final int MAX_FILTERS = 3;

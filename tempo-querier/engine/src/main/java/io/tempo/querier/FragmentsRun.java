@@ -29,8 +29,8 @@ import java.util.Optional;
 import java.util.concurrent.CancellationException;
 
 /**
- * Runs one job that finds split traces, or that returns the fragments of split traces that a
- * live-store has. For one thread.
+ * Runs one job that either finds split traces, or returns a live-store's fragments of such traces.
+ * Not thread-safe.
  */
 final class FragmentsRun {
     /** The limits of one answer with recent spans; the bytes are encoded ones. */

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Reserves the memory and the processor for one job, which reads its tables one after the other.
  * The job reserves memory before it fetches, decodes or collects data. It holds a processor only
- * while it computes, and gives it up while it waits for the bucket. For one thread.
+ * while it computes, and gives it up while it waits for the bucket. Not thread-safe.
  */
 final class JobResources implements JobControl, ReadThrottle, AutoCloseable {
 

@@ -23,7 +23,8 @@ import java.util.Optional;
 import java.util.function.IntPredicate;
 
 /**
- * Evaluates a job's query on split traces, one batch of joined traces at a time. For one thread.
+ * Evaluates a job's query on split traces after their fragments have been joined. It processes the
+ * traces in batches. Not thread-safe.
  */
 final class JoinedScan implements TraceBatches.Visitor {
     /**

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 
 /**
  * Combines the snapshots of the recent data of several partitions, so that one job can read them
- * together. For one thread.
+ * together. Not thread-safe.
  */
 final class PartitionViews implements AutoCloseable {
 

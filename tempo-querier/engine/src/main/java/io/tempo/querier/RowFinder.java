@@ -21,8 +21,9 @@ import java.util.BitSet;
 import java.util.Optional;
 
 /**
- * Finds the rows of a row group whose traces match a filter of the diagnosis, regardless of their
- * time. It executes the plan of a {@link ScanPlanner}, as {@link TableRun} does. For one thread.
+ * Finds the rows of a row group whose traces match a filter of the diagnosis, ignoring the query's
+ * time range. It executes the plan of a {@link ScanPlanner}, as {@link TableRun} does. Not
+ * thread-safe.
  */
 final class RowFinder {
     private final SearchTask search;

@@ -35,18 +35,24 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
- * Chooses how a job reads a row group. It begins with the rarest condition, so that other columns
- * are read only for its traces. For one thread.
+ * Chooses how a job reads a row group. Where possible, the job first tests the query's most
+ * selective condition, and reads the other columns only for the traces that meet it. Not
+ * thread-safe.
+ *
+ * <p>The planner takes the first of these ways that applies:
  *
  * <ol>
- *   <li>A few stripes are read, if the value index has located the wanted value in them.
- *   <li>The flat table answers, if it has all columns.
- *   <li>Only a few traces are read, if one condition excludes all others. That condition is tested
- *       on the flat table, on the column of one high-cardinality attribute, on the columns of
- *       exceptions, or on the traces' times. The traces come from the copy file if it has them all.
- *   <li>The flat table answers, and the attributes that it lacks are read from the block. A search
- *       never does this.
- *   <li>The row group is scanned.
+ *   <li>If the index has located the wanted value in a few ranges of rows (stripes), only these
+ *       rows are read.
+ *   <li>If the index's flat table, which has one row for each span, has all the query's columns,
+ *       only that table is read.
+ *   <li>If few traces meet some condition, only these traces are read. To find them, the planner
+ *       reads the flat table, the column of one high-cardinality attribute, the columns of
+ *       exceptions, or the traces' times. If the index has copies of all these traces, the copies
+ *       are read instead of the block.
+ *   <li>If the flat table lacks only some attributes, these are read from the block, and the rest
+ *       from the table. A search never reads a row group in this way.
+ *   <li>Otherwise the row group is scanned.
  * </ol>
  */
 final class ScanPlanner {

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Builds and caches the facts for a slice of in-memory spans. */
+/** Builds and caches the facts for one batch of the spans that a live-store holds in memory. */
 final class SliceFacts implements FactSource {
     /** Heap bytes per span that are needed to build the facts, in addition to the spans. */
     private static final long SPAN_BYTES = 150;

@@ -22,6 +22,7 @@ import java.util.function.Predicate;
  *
  * <p>New blocks are first put into small groups, which a full one later replaces. A file is deleted
  * with the first of its blocks, so small groups replace a full one again when that block expires.
+ * The index of a block is therefore copied about three times in its life.
  *
  * <p>An instance sees one day. If the day has so many blocks that each of several hash ranges fills
  * a group within hours, groups keep to a range, so that a lookup by trace ID skips most of them.

@@ -49,8 +49,14 @@ import java.util.stream.Collectors;
  *   <li>no block, index or day file has the traces: the state is {@code done}.
  * </ol>
  *
- * <p>The set of clean blocks is not stored: a new lease holder examines all blocks again. {@link
- * #advance} is for one thread; the other methods are thread-safe.
+ * <p>Step 5 also waits for as long as live-stores normally keep a block, because their reports of
+ * dropped spans can be incomplete. Live-stores of release 0.10 report nothing, and a live-store in
+ * a new consumer group reads old records again.
+ *
+ * <p>The set of clean blocks is not stored, so a new lease holder examines all blocks again. With
+ * {@code keepLaterSpans}, it examines only the blocks that existed before step 4, which the object
+ * {@code <tenant>/<id>/earlier-blocks} lists. {@link #advance} is for one thread; the other methods
+ * are thread-safe.
  */
 public final class RedactionRun {
 

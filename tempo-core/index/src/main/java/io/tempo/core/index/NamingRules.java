@@ -22,6 +22,9 @@ import java.util.stream.Stream;
  * spans that the earlier rules or today's match, so other files stay in use. So do the parts that
  * only exclude data, until the file is made again. A field with too many values to be listed may
  * have any.
+ *
+ * <p>Until an outdated file is rebuilt, queries ignore its facts. They also ignore its rollups and
+ * flat tables if the changed rules may affect those.
  */
 final class NamingRules {
 

@@ -25,6 +25,20 @@ import java.util.stream.IntStream;
  * no spans, and add nothing to a trace's times, tree and counts. Traces, resources and scopes keep
  * their numbers, so a trace that has only records has no spans. A table without records needs no
  * such view. Columns are read on first use. Not thread-safe.
+ *
+ * <p>Log records are visible only in these cases:
+ *
+ * <ul>
+ *   <li>A filter that asks for records sees them, and so do tag queries without a filter.
+ *   <li>The trace API returns them as events of their parents.
+ *   <li>The diagnosis decides a trace's outcome from its spans alone, and then uses the records'
+ *       texts to describe the errors. Route series lack these texts.
+ *   <li>If a trace consists only of records, redaction and retention still find it by its ID or its
+ *       resource attributes.
+ * </ul>
+ *
+ * <p>The stored start and end times of traces and blocks include records, so they can be wider than
+ * those of the spans. Blocks that Tempo wrote are assumed to have no records.
  */
 public final class TableWithoutLogs implements TraceTable {
 

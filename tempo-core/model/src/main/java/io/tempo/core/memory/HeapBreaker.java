@@ -11,7 +11,11 @@ import io.tempo.core.tasks.RateLimitedLogger;
  * QueryMemory#relieve give way}. For one thread.
  *
  * <p>Scans can also make garbage faster than a concurrent collector frees it, which would end in a
- * full collection. While that threatens, they run one at a time.
+ * full collection. So they run one at a time while the old generation is over 85% full.
+ *
+ * <p>If a collection leaves the old generation over 92% full, scans pause, and all caches except
+ * that of Parquet footers are emptied. If it stays that full, waiting jobs release their memory. If
+ * queries still hold much of the heap, the largest query fails.
  */
 public final class HeapBreaker {
 

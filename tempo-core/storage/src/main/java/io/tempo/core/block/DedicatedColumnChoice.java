@@ -20,6 +20,15 @@ import java.util.Map;
  * <p>Blocks with the same columns cost less to merge. So a choice stays until it lacks a frequent
  * attribute or has many unused columns. The first choice depends only on the spans, so all writers
  * make the same one. Thread-safe.
+ *
+ * <p>The choice begins with 14 well-known attributes, and is revised for each vParquet5 block of at
+ * least 1,000 spans. An attribute keeps its column while at least one in 200 spans, resources or
+ * events has it.
+ *
+ * <p>A name has at most one column in a scope, because Tempo identifies columns by scope and name.
+ * If an attribute occurs both as a string and as an integer, the more frequent type gets the
+ * column. Blocks of releases before 0.3 may have both columns. They are read correctly, and
+ * compaction rewrites them.
  */
 public final class DedicatedColumnChoice {
 

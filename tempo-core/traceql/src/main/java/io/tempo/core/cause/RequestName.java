@@ -12,6 +12,12 @@ import java.util.function.IntPredicate;
 /**
  * Finds a better name for a request whose root span is a proxy's, or is called only "GET" or like a
  * location such as "/". The request takes the name of a callee only if it was passed on to it.
+ *
+ * <p>Facts do not store paths. So if the callee's span is in another block, the root's path is
+ * compared with the path of the root's own client span. The root's name must also fit the callee's
+ * route: a root named {@code GET /orders/*} can be renamed only to a route below {@code /orders/}.
+ * Sidecars and the locations of known proxies are exempt from this second test, since they may have
+ * stripped the prefix.
  */
 final class RequestName {
 

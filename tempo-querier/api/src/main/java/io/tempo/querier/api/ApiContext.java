@@ -25,7 +25,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The query-frontend, limits and other services that all routes of the query API use. Thread-safe.
+ * Holds the services that all routes of the query API use, such as the query-frontend and the
+ * limits. Thread-safe.
  */
 record ApiContext(
         QueryFrontend frontend,

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Whether an MCP tool returns its full or its short response. The tool's argument {@code short}
- * chooses it.
+ * Says whether an MCP tool returns its full response or a shortened one. The caller chooses with
+ * the tool's argument {@code short}.
  */
 enum McpForm {
     /** With all fields of the HTTP API; the default of the tools that Tempo has too. */

@@ -21,8 +21,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Adds the first frames of a stack trace to each error group. They come from the group's newest
- * example.
+ * Adds the first frames of a stack trace to each error group in the response of an MCP tool. The
+ * frames come from the group's newest example.
  */
 final class McpStackTraces {
 

@@ -23,7 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** The tool that gives a language model one trace. */
+/** The MCP tool that returns one trace to a language model. */
 final class McpTrace {
 
     private static final String ADVICE =

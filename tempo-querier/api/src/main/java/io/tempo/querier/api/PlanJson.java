@@ -16,7 +16,7 @@ import io.tempo.querier.plan.TraceQlPlan;
 import java.time.Instant;
 import java.util.Locale;
 
-/** Writes a {@link ReadPlan} for {@code explain}. */
+/** Writes a {@link ReadPlan} as JSON, for the {@code explain} output of a query. */
 final class PlanJson {
 
     private PlanJson() {}

@@ -37,8 +37,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Serves {@code /api/query/interpret}, which turns free text into TraceQL, and {@code
- * /api/query/suggest}, which proposes other queries for one that finds nothing. The web UI, the
- * command line and MCP all use them.
+ * /api/query/suggest}, which proposes other queries if a query finds nothing. The web UI, the
+ * command line and MCP all use these routes.
  */
 final class TextApi {
 

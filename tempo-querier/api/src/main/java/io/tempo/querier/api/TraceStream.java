@@ -14,8 +14,8 @@ import java.util.concurrent.CompletionException;
 
 /**
  * Sends a large trace page by page. Each page is read by a query of its own, after the client has
- * received the page before. So a slow client holds only one page in memory, and does not keep
- * recent data from being released.
+ * received the page before. So a slow client holds only one page in memory, and does not prevent
+ * the live-store from freeing its recent spans.
  *
  * <p>Version 2 of the trace API reports missing data at the end of its response. Version 1 can
  * report it only in a header, so its response is aborted if a later page is incomplete.

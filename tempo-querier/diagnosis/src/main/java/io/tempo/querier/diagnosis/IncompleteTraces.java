@@ -10,8 +10,8 @@ import java.util.List;
 
 /**
  * Recognizes traces whose spans are still arriving, or were lost. Each service exports its spans
- * independently, so the newest traces lack some. An error would then seem to begin in a call that
- * only passes it on from a callee whose span is missing.
+ * independently, so the newest traces still lack some spans. If the span of a failed callee is
+ * missing, its error wrongly seems to begin in the caller.
  */
 public final class IncompleteTraces {
 

@@ -10,9 +10,10 @@ import java.util.function.UnaryOperator;
  * the service "web".
  *
  * @param service the full name of the service
- * @param peer what the span calls: a service if {@code isEdge}, and otherwise a host or ""
- * @param isEdge whether the span calls a service that sends spans too. The time that the callee's
- *     spans do not cover was then spent between the two services, as in the network
+ * @param peer the called service if {@code isEdge} is set. Otherwise it is the called host, or ""
+ *     if there is none
+ * @param isEdge whether the span calls a service that sends spans too. If so, any time that the
+ *     callee's spans do not cover was spent between the two services, for example in the network
  */
 public record Operation(String service, String name, String peer, boolean isEdge) {
 

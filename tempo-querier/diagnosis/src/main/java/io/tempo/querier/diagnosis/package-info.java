@@ -4,7 +4,8 @@
  * to explain the counts. Its public records are the JSON of the API, but it does not deal with
  * HTTP.
  *
- * <p>This package has the values that all subpackages share. From the bottom up, these are:
+ * <p>This package has the values that all subpackages share. The subpackages are listed here from
+ * the most basic to the most specific:
  *
  * <ul>
  *   <li>{@code traces}: the traces that one report covers, and samples of them.

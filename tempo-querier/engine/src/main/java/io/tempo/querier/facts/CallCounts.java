@@ -35,10 +35,10 @@ import java.util.function.UnaryOperator;
 
 /**
  * Counts the calls between services and the requests that each service receives, for the service
- * map. Calls are counted with a histogram of their durations. Beyond a memory budget, the rarest
- * targets of each service are counted together as {@link #OTHER_TARGETS}, successful calls first.
- * If that is not enough, durations lose precision, and finally the rarest called services are
- * counted together too. Not thread-safe.
+ * map. Calls are counted with a histogram of their durations. If the counts exceed a memory budget,
+ * each service's rarest call targets are merged into {@link #OTHER_TARGETS}. Successful calls are
+ * merged before failed ones. If that is not enough, the histograms become coarser. As a last
+ * resort, the services that are called least often are merged too. Not thread-safe.
  */
 public final class CallCounts {
     /** The name under which rare databases, addresses or services are counted together. */

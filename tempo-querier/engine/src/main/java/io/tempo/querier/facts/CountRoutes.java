@@ -15,8 +15,8 @@ import java.util.List;
 /**
  * A query that returns, for each route such as "GET /cart", the time series of its requests, errors
  * and durations in the selected traces. Without a filter, it returns the series that were
- * precomputed for each block. Those may extend beyond the time range, and each job must then cover
- * a whole block.
+ * precomputed for each block. Precomputed series may extend beyond the time range, and can be used
+ * only by a job that covers a whole block.
  *
  * @param stepSeconds a multiple of {@code RouteSeries.STEP_SECONDS}
  */

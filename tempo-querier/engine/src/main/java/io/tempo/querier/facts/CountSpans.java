@@ -22,8 +22,9 @@ import java.util.EnumSet;
  * the query returns the spans that may form such a pair, for the query-frontend to match up.
  *
  * @param parents the spans that may have a child in another block; see {@link OrphanSpans#parents}
- * @param withSharedIds the traces of which all spans may form such a pair; see {@link
- *     SharedIdCalls} and {@link io.tempo.querier.facts.join.JoinedCalls}
+ * @param withSharedIds the traces in which any span may belong to such a pair, so that all their
+ *     spans are returned; see {@link SharedIdCalls} and {@link
+ *     io.tempo.querier.facts.join.JoinedCalls}
  */
 public record CountSpans(
         SelectedTraces selectedTraces,

@@ -20,10 +20,10 @@ import java.util.List;
  * {@code tests} match the spans that it sees. The query-frontend combines these reports, and
  * decides whether the whole trace passes.
  *
- * @param selectedTraces the traces to count. It selects no split traces yet, since this query helps
- *     to find those that match
- * @param tests TraceQL searches, which are the filter and simpler conditions that follow from it;
- *     at most 30
+ * @param selectedTraces the traces to count. They do not include split traces, because this query's
+ *     results are needed to decide which of those match
+ * @param tests up to 30 TraceQL searches: the filter itself, and simpler conditions that every
+ *     matching trace must meet
  * @param withIds whether the result list includes the trace ids
  * @param withErrorDetails whether errors are counted with their messages, roots and examples, which
  *     takes most of the time if there are many errors

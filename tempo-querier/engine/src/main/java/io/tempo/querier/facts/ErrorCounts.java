@@ -36,10 +36,11 @@ import java.util.stream.Stream;
  * Counts the errors of a set of traces by {@link ErrorKey}, and the traces with errors by their
  * outcome.
  *
- * <p>The counts keep within a memory budget. Beyond it, all but the most harmful errors first lose
- * their rare messages and root operations. If that is not enough, the least harmful are
- * <em>folded</em>: counted together without their message, or without their operation. Totals stay
- * exact, and so does the count of each error that {@link #isFolded} does not name. Not thread-safe.
+ * <p>The counts keep within a memory budget. If they exceed it, each error first forgets its rare
+ * messages and root operations, unless it is among the most harmful errors. If that is not enough,
+ * the least harmful errors are <em>folded</em>, which means that errors that differ only in their
+ * message or operation are counted together. Totals stay exact, and so does the count of each error
+ * for which {@link #isFolded} is false. Not thread-safe.
  */
 public final class ErrorCounts {
     /** The fewest errors that are folded into a new entry for their operation or service. */

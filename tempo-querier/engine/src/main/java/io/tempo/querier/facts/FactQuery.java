@@ -6,9 +6,9 @@ import io.tempo.querier.facts.scan.ReadWindow;
 import java.io.IOException;
 
 /**
- * One step of a diagnosis, such as counting errors or drawing a sample, which jobs run on each row
- * group. It reads facts instead of spans. These are a few numbers for each trace, error and span,
- * which a block's index stores. Immutable, and shared by all jobs that run it.
+ * One step of a diagnosis, such as counting errors or drawing a sample, that is run as a job on
+ * each row group. It reads facts instead of spans. Facts are a few numbers for each trace, error
+ * and span, which a block's index stores. Immutable, and shared by all jobs that run it.
  */
 public sealed interface FactQuery
         permits FindSpansWithoutFacts,

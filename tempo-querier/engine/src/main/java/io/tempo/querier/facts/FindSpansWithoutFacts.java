@@ -6,7 +6,7 @@ import io.tempo.querier.facts.scan.ReadWindow;
 
 /**
  * A query that finds out how much recent data is still slow to diagnose, because its facts have not
- * been built yet. It lists these slices of spans, without building their facts.
+ * been built yet. It lists the batches of spans that have no facts, without building their facts.
  */
 public record FindSpansWithoutFacts() implements FactQuery {
     /**

@@ -9,7 +9,8 @@ import java.util.Optional;
 /**
  * A {@link JoinQuery} that finds the traces that may be split, and returns them as Bloom filters.
  *
- * @param maxRows if the sources have more orphans, only their number is returned
+ * @param maxRows the most orphans (spans whose parent is missing) to list. If the sources have
+ *     more, only their number is returned
  */
 public record FindSplitTraces(ListOrphans ofSources, long maxRows)
         implements JoinQuery<FindSplitTraces.Result> {

@@ -8,8 +8,8 @@ import io.tempo.core.search.TraceOrder;
 import java.util.BitSet;
 
 /**
- * Remembers the errors that {@link ErrorCounts} has counted together with others to save memory, so
- * that their own counts may be too low. All other errors have exact counts.
+ * Remembers the errors that {@link ErrorCounts} has counted together with others to save memory.
+ * The individual counts of these errors may be too low. All other errors have exact counts.
  *
  * <p>This is a Bloom filter of a fixed size, so that the filters of several jobs can be merged.
  * With 150,000 keys, it has 1% false positives. Not thread-safe.

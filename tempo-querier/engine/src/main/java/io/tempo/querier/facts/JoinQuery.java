@@ -3,9 +3,10 @@ package io.tempo.querier.facts;
 import io.tempo.querier.facts.scan.FactSource;
 
 /**
- * A step of a diagnosis that joins split traces in a querier. One job gets all sources of a hash
- * range, which share no trace with other sources. It runs a {@link FactQuery} on each source and
- * combines the results, so the fragments never reach the query-frontend. Immutable.
+ * A step of a diagnosis that joins split traces in a querier. One job gets all sources whose trace
+ * ids lie in one hash range, so no other source has fragments of these traces. The job runs a
+ * {@link FactQuery} on each source and combines the results, so the fragments never reach the
+ * query-frontend. Immutable.
  *
  * @param <R> the type of its result
  */

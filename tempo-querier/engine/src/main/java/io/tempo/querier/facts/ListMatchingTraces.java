@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
  * block is sorted by trace id, so if ids are random, the first matches of each row group are a fair
  * sample. They are also cheap to read, because they lie on few Parquet pages.
  *
- * @param wanted the hashes that the test looks for
+ * @param wanted the hashes of the operations, errors or other properties to look for
  * @param excluded the {@linkplain #hashOf(ErrorKey) hashes} of errors that a listed trace must not
  *     have in the same row group
  * @param limit the most traces to list from each row group

@@ -19,15 +19,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * A query that lists the traces that an incident of slow requests has affected. A trace is listed
- * if it passes the filter and spent too long on something that the incident is about, such as the
- * database calls of one route. The result has one row for each trace in {@link
- * FactResult#fragments}, and the row with the same number in {@link FactResult#list} describes its
- * slowest request.
+ * A query that lists the traces that a slowdown has affected. A trace is listed if it passes the
+ * filter and spent too long on something that the incident is about, such as the database calls of
+ * one route. The result has one row for each trace in {@link FactResult#fragments}, and the row
+ * with the same number in {@link FactResult#list} describes its slowest request.
  *
  * @param slowBuckets for each time series to test, the lowest {@linkplain RouteSeries#bucketOf
- *     duration bucket} that counts as slow. A key covers all versions of its service, and all
- *     sampling weights
+ *     duration bucket} that counts as slow. Each key of this map stands for the series of all
+ *     versions of its service, and of all sampling weights
  */
 public record ListSlowRequests(SelectedTraces selectedTraces, Map<SeriesKey, Integer> slowBuckets)
         implements FactQuery {

@@ -16,15 +16,15 @@ import java.util.stream.LongStream;
 
 /**
  * Tells which traces may be stored in several blocks. Such a trace has an <em>orphan</em>: a span
- * whose parent is not in the same block. The sets are Bloom filters, so that they are small enough
- * to send to every job.
+ * whose parent is not in the same block. The sets of traces and spans in this record are Bloom
+ * filters, so that they are small enough to send to every job.
  *
  * @param traces the traces that have an orphan, by the hash of their id and tenant
  * @param withErrors the traces that have both an orphan and an error in one block
  * @param parents the missing parents of the orphans, by their {@link #keyOf key}
  * @param count the number of orphans
- * @param withRandomIds how many of them come from blocks with {@linkplain FactSource#hasRandomIds
- *     random trace ids}
+ * @param withRandomIds how many of the orphans come from blocks with {@linkplain
+ *     FactSource#hasRandomIds random trace ids}
  * @param repeats how many roots and orphans occur more than once, as when spans were sent twice; 0
  *     unless roots were listed too
  */

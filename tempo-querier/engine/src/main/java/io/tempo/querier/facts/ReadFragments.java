@@ -20,7 +20,8 @@ import java.util.EnumSet;
  * outcome depends on these.
  *
  * @param split the traces that may be stored in several blocks; see {@link OrphanSpans#traces}
- * @param withErrors those that are known to have an error; see {@link OrphanSpans#withErrors}
+ * @param withErrors the split traces that are known to have an error; see {@link
+ *     OrphanSpans#withErrors}
  * @param parents the spans that may have a child in another block; see {@link OrphanSpans#parents}
  */
 public record ReadFragments(

@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
  * the lowest ids, which are neighbours in a block and so are cheap to read.
  *
  * @param split the sampled traces that are stored in several blocks, by the hash of their id and
- *     tenant. The query-frontend has drawn these, since no job sees all of such a trace
+ *     tenant. The query-frontend has drawn these traces, since no single job sees all their spans
  */
 public record SampleCallTrees(SelectedTraces selectedTraces, SamplingRates rates, HashIndex split)
         implements FactQuery {

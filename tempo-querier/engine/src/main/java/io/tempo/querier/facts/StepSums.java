@@ -4,9 +4,9 @@ import java.util.Arrays;
 import java.util.function.IntPredicate;
 
 /**
- * Two sums for each time step that has any: the estimated number of real requests, which includes
- * those that an SDK or a collector dropped by sampling, and the number of stored traces. The steps
- * are kept in ascending order. Not thread-safe.
+ * Keeps two sums for each time step that has requests. One is the number of stored traces. The
+ * other is the estimated number of real requests, which includes those that an SDK or a collector
+ * dropped by sampling. The steps are kept in ascending order. Not thread-safe.
  */
 final class StepSums {
     private static final int[] NO_STEPS = {};

@@ -14,8 +14,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Counts traces, requests and errors. It skips the kinds that the table's {@link CountSpec} does
- * not ask for. Not thread-safe.
+ * Counts traces, requests and errors. It computes only the kinds of counts that a {@link CountSpec}
+ * asks for. Not thread-safe.
  */
 final class TraceCounter {
     private static final int OUTCOMES = Outcome.values().length;

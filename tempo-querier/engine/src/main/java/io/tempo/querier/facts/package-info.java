@@ -4,8 +4,8 @@
  * a block's index stores. A job runs one {@link io.tempo.querier.facts.FactQuery} on the row groups
  * of one source: a block, segment or partition.
  *
- * <p>A job counts unsplit traces itself. A split trace has fragments in several sources. These are
- * found by {@link io.tempo.querier.facts.ListOrphans}, fetched by {@link
+ * <p>A job counts unsplit traces itself. A split trace has fragments in several sources. The
+ * fragments are found by {@link io.tempo.querier.facts.ListOrphans}, fetched by {@link
  * io.tempo.querier.facts.ReadFragments}, and joined by {@link
  * io.tempo.querier.facts.join.FragmentJoin}, without reading the full spans. A trace is identified
  * by its <em>key</em>, a hash of its id and its tenant. This package does not schedule jobs or

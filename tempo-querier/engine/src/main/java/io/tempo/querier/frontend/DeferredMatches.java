@@ -23,12 +23,14 @@ import java.util.stream.Collectors;
 
 /**
  * Postpones reading the matches of a search until it is known which are the newest. A block is
- * sorted by trace id, so its newest traces are spread over all row groups, and each scan would read
- * the spans for a whole result list. If a block has enough matches to fill the list, its scans
- * therefore return only ids and times. Further jobs then read the traces that made the list.
+ * sorted by trace id, so its newest traces are spread over all row groups, and the scan of each row
+ * group would read as many traces as the search may return. Most of these would be discarded. So if
+ * a block has enough matches to reach the search's limit, its scans return only ids and times.
+ * Further jobs then read only the newest traces.
  *
  * <p>For a block of six row groups this halves the CPU time, and costs about a tenth more bucket
- * reads. For the query's thread, except {@link #floorNanos} and {@link #mayGainFrom}.
+ * reads. Any thread may call {@link #floorNanos} and {@link #mayGainFrom}, but only the thread that
+ * runs the query may call the other methods.
  */
 final class DeferredMatches {
 

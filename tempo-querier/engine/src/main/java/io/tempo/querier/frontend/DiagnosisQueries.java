@@ -32,7 +32,7 @@ import java.util.Set;
 /**
  * Runs the queries that one request of the diagnosis needs. They share one snapshot of the data,
  * one place in the queue and one time limit. Calls block, and throw the same exceptions as those of
- * {@link QueryFrontend}. For one thread.
+ * {@link QueryFrontend}. Not thread-safe.
  */
 public final class DiagnosisQueries {
 

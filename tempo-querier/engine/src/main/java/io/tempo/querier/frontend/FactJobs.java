@@ -33,8 +33,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Runs the jobs of one query that read facts, or their sums. Calls block, and throw the same
- * exceptions as those of {@link QueryFrontend}. For the query's thread.
+ * Runs those jobs of a query that read facts or precomputed counts from indexes. Calls block, and
+ * throw the same exceptions as those of {@link QueryFrontend}. Only the thread that runs the query
+ * may use this class.
  */
 public final class FactJobs {
 

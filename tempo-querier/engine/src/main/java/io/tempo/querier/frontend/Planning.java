@@ -37,8 +37,9 @@ import java.util.function.Predicate;
 
 /**
  * Calls the {@link ReadPlanner} for one query, and runs jobs to get the statistics that the planner
- * asks for. It keeps the time distributions of blocks and the hash ranges of live-stores for the
- * query's later plans. For the query's thread.
+ * asks for. A query may be planned several times, so this class remembers two kinds of statistics:
+ * how each block's traces are distributed over time, and the hash ranges of live-stores. Only the
+ * thread that runs the query may use this class.
  */
 public final class Planning {
 

@@ -9,7 +9,7 @@ import java.util.function.Predicate;
 /**
  * Limits how many of a query's jobs may start. Queriers can take hundreds of scans at once, but a
  * search often ends after the first few. So a query begins with few jobs, and starts more when
- * their results show that it needs them. For the thread that merges results.
+ * their results show that it needs them. Only the thread that merges the results may use it.
  */
 final class RampUp {
 

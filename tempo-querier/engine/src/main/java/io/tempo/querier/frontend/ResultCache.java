@@ -35,10 +35,10 @@ import java.util.UUID;
  * repeated query scans only new blocks, and those at the edges of its time range if that has moved.
  * Thread-safe.
  *
- * <p>It holds results of live blocks only. When a block leaves the block list, its results are
- * removed before that update returns. A redaction waits until every frontend has seen the update,
- * so no redacted trace stays here. A frontend whose polls fail cannot see updates, so it drops all
- * results once its list is outdated.
+ * <p>It holds results only for blocks that are in the block list. When a block leaves the block
+ * list, its results are removed before that update returns. A redaction waits until every frontend
+ * has seen the update, so no redacted trace stays here. A frontend whose polls fail cannot see
+ * updates, so it drops all results once its list is outdated.
  */
 public final class ResultCache {
 

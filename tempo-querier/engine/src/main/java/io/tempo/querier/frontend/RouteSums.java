@@ -27,12 +27,12 @@ import java.util.function.Consumer;
 
 /**
  * Reads the route series of many stored blocks, and caches their sums in the {@link ResultCache}.
- * The results of the single blocks would exceed that cache. A sum is little larger than one result,
- * because the blocks of all partitions have the same routes and steps.
+ * Separate results for each block would not fit in that cache. A sum is hardly larger than one
+ * block's result, because the blocks of all partitions have the same routes and steps.
  *
  * <p>Each sum covers a <em>batch</em>, which is the blocks of one period and one compaction level.
  * New blocks are added to their batch's sum, and compacting small blocks does not invalidate the
- * sums of large ones. For one use, by the query's thread.
+ * sums of large ones. An instance is used once, by the thread that runs the query.
  */
 final class RouteSums implements Merger {
     private final QuerySession session;

@@ -15,15 +15,15 @@ import java.util.Set;
 /**
  * Says where a page of a search's results begins.
  *
- * <p>The fragments of a trace may be too far apart in time to be joined. Such a trace belongs to
- * the page that has its first matching fragment, and {@link WholeTraces} recognizes its other
+ * <p>The fragments of a trace may be too far apart in time to be joined. Such a trace is returned
+ * on the page that has its first matching fragment, and {@link WholeTraces} recognizes its other
  * fragments on later pages. So as long as the blocks stay the same, the next page only needs to
  * know the last trace's position in the order. But compaction may join the fragments between two
  * pages, which gives the trace an earlier start and a longer duration. The page therefore also
  * lists the traces that could be returned a second time in this way.
  *
- * @param after the position at which the previous page ended; no trace with a matching fragment
- *     before it is returned
+ * @param after the position in the search's order at which the previous page ended. A trace is
+ *     skipped if it has a matching fragment before this position
  * @param shown the traces of earlier pages that may be found again
  */
 public record SearchPage(Optional<TracePosition> after, List<Shown> shown) {

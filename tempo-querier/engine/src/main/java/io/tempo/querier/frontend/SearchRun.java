@@ -33,13 +33,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Runs one search, or one page of it. For the query's thread.
+ * Runs one search, or one page of it. Only the thread that runs the query may use this class.
  *
  * <p>Most searches test single spans and want the newest traces. A trace then matches if one of its
- * fragments does, and it is no newer than that fragment. So these searches scan fragments, and
- * {@link WholeTraces} completes only the few traces that come first. If a completed trace no longer
- * matches or turns out to be older, the search continues from where it stopped. All other searches
- * find and join the {@link SplitTraces} before they scan.
+ * fragments does, and the trace cannot start later than that fragment. So these searches scan
+ * fragments, and {@link WholeTraces} fetches the remaining spans only for the few newest traces. If
+ * a completed trace no longer matches or turns out to be older, the search continues from where it
+ * stopped. After two such rounds, it switches to joining split traces before the scan, unless it
+ * reads only a subset of the row groups. All other searches find and join the {@link SplitTraces}
+ * before they scan.
  */
 final class SearchRun {
     /** Each step looks for split traces in this many times as much data as the one before. */

@@ -8,10 +8,10 @@ import io.tempo.querier.sources.Sources;
 import java.util.List;
 
 /**
- * Tracks the time up to which a search has seen all received spans, so that a client that follows
- * the search can continue from there. It is the earliest {@link RecentView#moment} of the sources
- * that were asked. Each source uses its own clock. If the clocks differ, the next search sees some
- * traces again, but misses none. For one thread.
+ * Tracks the time up to which a search has seen all received spans, so that a client that polls for
+ * new traces can continue from there. This time is the earliest {@link RecentView#moment} of the
+ * sources that were asked. Each source uses its own clock. If the clocks differ, the next search
+ * sees some traces again, but misses none. Not thread-safe.
  */
 final class SeenMoment {
 

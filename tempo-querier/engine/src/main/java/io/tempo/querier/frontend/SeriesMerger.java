@@ -31,8 +31,9 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /**
- * Runs a metrics query. It takes what rollups have, scans the rest, and adds up the series. Results
- * are added in a fixed order, since sums of floating-point numbers depend on it.
+ * Runs a metrics query. It uses the precomputed counts in rollups where possible, scans the
+ * remaining data, and adds up the series. Results are added in a fixed order, since the order
+ * affects the rounding of floating-point sums.
  */
 final class SeriesMerger implements Merger {
 

@@ -19,7 +19,9 @@ import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 
-/** Opens the index files of one job, and adds them to its {@link FileSelection}. For one thread. */
+/**
+ * Opens the index files of one job, and adds them to its {@link FileSelection}. Not thread-safe.
+ */
 final class FileOpener {
     private final IndexStore indexes;
     private final IndexReads reads;

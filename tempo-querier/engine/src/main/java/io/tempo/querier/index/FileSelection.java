@@ -32,8 +32,8 @@ import java.util.stream.Collectors;
 
 /**
  * Holds the index files of one job, and tracks which row groups of their blocks still have to be
- * scanned. At first these are all. Each lookup in the files removes the row groups that cannot
- * match, or that it has answered for. For one thread.
+ * scanned. Initially, every row group has to be scanned. A row group is removed when a lookup in
+ * the files shows that it cannot match, or supplies its result. Not thread-safe.
  */
 final class FileSelection {
 

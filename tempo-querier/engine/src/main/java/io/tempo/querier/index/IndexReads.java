@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 
 /**
  * Reads index files for one job, in parallel. A read that fails or takes too long returns no
- * result, and the query scans the blocks instead. For one thread.
+ * result, and the query scans the blocks instead. Not thread-safe.
  */
 final class IndexReads implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(IndexReads.class);

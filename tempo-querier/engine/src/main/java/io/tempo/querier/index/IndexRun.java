@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 
-/** Runs one job with an {@link IndexTask}. For one thread. */
+/** Runs one job with an {@link IndexTask}. Not thread-safe. */
 public final class IndexRun {
 
     private final IndexStore indexes;

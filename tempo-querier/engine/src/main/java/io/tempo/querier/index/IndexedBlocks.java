@@ -14,7 +14,8 @@ import java.util.function.Predicate;
 /**
  * An index file, and those of its blocks that a query covers.
  *
- * @param source gives the file. A query that cannot hold all its files opens them for each use
+ * @param source supplies the open file. If a query lacks the memory to keep all its files open, it
+ *     reopens the file for each use
  * @param openBytes the heap that it takes to open the file; 0 if the query keeps the file open
  */
 record IndexedBlocks(

@@ -13,9 +13,9 @@ import io.tempo.querier.job.Task;
 import java.util.BitSet;
 
 /**
- * Takes tag names and values from the summaries in index files. A summary answers for the row
- * groups that lie wholly in the time range. A row group at the edge of the range is scanned only if
- * its summary has a tag that has not been found elsewhere.
+ * Takes tag names and values from the summaries in index files. A summary lists the tags of each
+ * row group, so a row group that lies wholly in the time range need not be scanned. A row group at
+ * the edge of the range is scanned only if its summary has a tag that has not been found elsewhere.
  */
 final class IndexedTags {
 

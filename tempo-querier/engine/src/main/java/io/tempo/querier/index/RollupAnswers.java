@@ -22,7 +22,15 @@ import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Answers metrics queries from the rollups of blocks, which then get no job. */
+/**
+ * Answers metrics queries from rollups, the precomputed counts in the blocks' indexes. A block
+ * whose rollup has answered need not be scanned.
+ *
+ * <p>A day file of large blocks also has summed rollups, which each add up the rollups of several
+ * blocks. These have only hourly histograms, so a chart of quantiles with other steps reads several
+ * times more data. A query with exemplars uses summed rollups only if its range is at least about
+ * six hours.
+ */
 final class RollupAnswers {
 
     private static final String TOO_COARSE = "the rollup lacks the resolution or a field";

@@ -33,7 +33,7 @@ import java.util.function.LongConsumer;
 /**
  * Reads and adds up the {@link SummedFacts} of day files for one job. A sum is used only if all its
  * blocks are in the job's scope, and no block counts twice. A file that is missing or damaged is
- * skipped. For one thread.
+ * skipped. Not thread-safe.
  */
 final class SummedFactsReader {
     /** These are in memory together, with a few megabytes each. */

@@ -1,6 +1,6 @@
 /**
- * Runs index jobs: reads index files to find which row groups can match, and what summaries,
- * rollups and the sums of day files answer without a scan. Start with {@link
- * io.tempo.querier.index.IndexRun}.
+ * Runs index jobs. These read index files to find the row groups that can match a query. Where
+ * possible, they also compute results from the indexes' precomputed data, without a scan. Start
+ * with {@link io.tempo.querier.index.IndexRun}.
  */
 package io.tempo.querier.index;

@@ -3,7 +3,7 @@ package io.tempo.querier.job;
 import io.tempo.core.index.search.IndexPredicate;
 import io.tempo.core.index.search.IndexSearch.Window;
 
-/** What an {@link IndexTask.Select} looks up in index files. Immutable. */
+/** Describes what a job with an {@link IndexTask.Select} looks up in index files. Immutable. */
 public sealed interface IndexQuery {
 
     /**

@@ -7,6 +7,10 @@ import java.util.stream.Collectors;
 /**
  * A kind or form of job that an earlier release does not know. Processes announce their features,
  * so that consecutive releases work together during a rolling upgrade.
+ *
+ * <p>The query-frontend plans jobs that need a feature only while some querier supports it. If the
+ * last such querier leaves, the query is planned again. Live-stores and replicas send their
+ * features with each result, and a result that lacks a required feature counts as a failure.
  */
 public enum JobFeature {
     /** Reads the jobs of the diagnosis as protobuf messages. */

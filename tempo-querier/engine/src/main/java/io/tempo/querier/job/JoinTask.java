@@ -9,7 +9,10 @@ import io.tempo.querier.facts.JoinQuery;
 
 import java.util.function.Supplier;
 
-/** Joins the split traces of the diagnosis among the {@link Scope.Shares} of a job. Immutable. */
+/**
+ * A task that joins split traces for the diagnosis. It reads their fragments from the sources that
+ * the job's {@link Scope.Shares} lists. Immutable.
+ */
 public final class JoinTask implements Task<Answer.Joined> {
 
     private final JoinQuery<?> query;

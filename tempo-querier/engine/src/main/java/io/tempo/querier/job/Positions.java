@@ -7,8 +7,8 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TracePosition;
 
 /**
- * Converts trace ids and the positions of traces in a search's order to and from protobuf, for jobs
- * and page tokens.
+ * Converts two kinds of value to and from protobuf: trace ids, and the position of a trace in a
+ * search's sort order. Jobs and page tokens contain these values.
  */
 public final class Positions {
 

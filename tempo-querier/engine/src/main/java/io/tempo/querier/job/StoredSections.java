@@ -19,10 +19,11 @@ import java.util.function.Supplier;
  * To list all stored blocks in each job would make the jobs too large, so this lists only those
  * that the live-store holds.
  *
- * <p>A block's id does not reveal its partition. So the first job on some partitions only asks
- * which sections they have. Each later result lists the sections that were read. If one of these is
- * stored, because another live-store has answered or has read further, the job is sent again with a
- * longer list. Thread-safe.
+ * <p>A block's id does not reveal its partition. So a query first asks the live-store which
+ * sections it holds for its partitions. Each later result lists the sections that the job read.
+ * These may include a stored section that the job did not exclude, if a different live-store
+ * answered or if the live-store has consumed more records since. The job is then sent again, with
+ * that section excluded too. Thread-safe.
  */
 public final class StoredSections {
 

@@ -10,8 +10,8 @@ import io.tempo.core.index.file.Cacheable;
 import java.util.List;
 
 /**
- * Which sums of day files an {@link IndexTask.Sum} adds up. Times are unix seconds; each range
- * includes its start and excludes its end. Immutable.
+ * Selects the precomputed counts that an {@link IndexTask.Sum} reads from day files and adds up.
+ * Times are unix seconds; each range includes its start and excludes its end. Immutable.
  *
  * @param <T> the type of the sums in its result
  */

@@ -7,7 +7,8 @@ import io.tempo.core.model.TraceIds;
  *
  * @param without the split traces that the scan leaves out, because another job evaluates them
  *     whole
- * @param joinsRecent whether a live-store joins its own fragments of all other traces
+ * @param joinsRecent whether a live-store joins the fragments that it holds of each trace that is
+ *     not in {@code without}
  */
 public record TraceSubset(TraceIds without, boolean joinsRecent) {
     /** Each fragment of each trace. */

@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A sample of the blocks of a long time range. For each sampled block, it has the blocks that this
- * one represents. {@link BlockSampler} draws it. Immutable.
+ * A sample of the blocks of a long time range. For each sampled block, it lists the blocks that the
+ * sampled block represents. {@link BlockSampler} draws it. Immutable.
  */
 public final class BlockSample implements Coverage {
 

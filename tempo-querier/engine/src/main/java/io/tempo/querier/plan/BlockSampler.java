@@ -28,20 +28,23 @@ import java.util.stream.IntStream;
  * error counts of each block are known, and divide the blocks into strata:
  *
  * <ol>
- *   <li>A <em>burst</em> is a run of blocks that have far more of an error than the range has on
- *       average. The largest bursts get up to half of the sample, and short ones are read whole.
- *   <li>The other blocks are divided by time into runs of equally many traces. One block of each is
- *       drawn, with a probability in proportion to its traces.
+ *   <li>A <em>burst</em> is a series of consecutive blocks in which some error is far more frequent
+ *       than on average. Up to half of the sample is drawn from the largest bursts. If such a burst
+ *       is short, all its blocks are read.
+ *   <li>The other blocks are divided by time into strata with equal numbers of traces. One block is
+ *       drawn from each stratum, with a probability that is proportional to the block's number of
+ *       traces.
  *   <li>If the sample is for counting errors, blocks are added for the errors that no drawn block
  *       has.
  * </ol>
  *
  * <p>This draws far fewer blocks than a {@link ScanSample}, because the diagnosis reads each
- * several times, and its neighbours too. It weights blocks instead of time intervals, because the
- * total of an error group belongs to no interval. Both use {@link ErrorBursts} and {@link
- * SourceTimes}.
+ * sampled block several times, and also reads the blocks next to it. Each block gets its own
+ * weight, because the diagnosis needs totals for the whole range rather than a value for each time
+ * step. Both samplers use {@link ErrorBursts} and {@link SourceTimes}.
  *
- * <p>The same blocks give the same sample, so the requests of a page agree. Immutable.
+ * <p>The same blocks give the same sample, so the requests of one UI page get consistent results.
+ * Immutable.
  */
 final class BlockSampler {
     private final ReadWindow window;

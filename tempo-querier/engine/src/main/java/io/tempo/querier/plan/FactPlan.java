@@ -20,7 +20,8 @@ import java.util.stream.Stream;
  * Says which sources a diagnosis reads for a time range, how much of them, and where their split
  * traces are joined. Immutable.
  *
- * @param window the time range, its margin, and the share of each source's traces that is read
+ * @param window the time range, how far around it to look for fragments of split traces, and the
+ *     share of each source's traces that is read
  * @param sources the sources in the time range, and those nearby that may complete its split traces
  */
 public record FactPlan(

@@ -2,8 +2,9 @@ package io.tempo.querier.plan;
 
 /**
  * Limits how much a search for incidents reads to describe them. Incidents are described one by
- * one, the worst first, each from the facts of its own time. In a long range, each gets only a
- * small sample of blocks, and the search stops when it has used up its jobs. Immutable.
+ * one, the worst first, each from the traces that occurred during it. In a long range, only a small
+ * sample of blocks is read for each incident, and the search stops when it reaches its limit on the
+ * number of jobs. Immutable.
  *
  * @param isLong whether the range exceeds six hours, and has too many blocks to give each a job
  * @param isLarge whether the range and the day before it together have too many blocks to give each

@@ -15,11 +15,12 @@ import java.util.stream.IntStream;
 /**
  * Divides the sources of a time range into groups that share no trace, because their hash ranges
  * are disjoint. A querier joins the split traces of each group, and each job gets only the Bloom
- * filters of its own group. Immutable.
+ * filters that identify its own group's split traces. Immutable.
  *
- * <p>The query-frontend joins instead if the sources form only one group. That is so in monolithic
- * mode, and if a block has no hash range, such as one of Tempo. It also joins for several tenants,
- * for a filter that relates spans, for a sample of blocks, and if only errors are read.
+ * <p>The query-frontend joins instead if the sources form only one group. That happens in
+ * monolithic mode, and whenever a block has no hash range, as is the case for blocks that Tempo
+ * wrote. The query-frontend also does the join if the query covers several tenants, has a filter
+ * that relates spans, reads a sample of blocks, or reads only errors.
  *
  * @param count the number of groups, at least two, which are numbered from 0
  */

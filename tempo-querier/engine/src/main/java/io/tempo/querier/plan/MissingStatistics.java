@@ -6,8 +6,8 @@ import io.tempo.querier.job.SourceSlice;
 import java.util.List;
 
 /**
- * Thrown if a decision of the {@link ReadPlanner} depends on something that takes jobs to find out.
- * The caller reads it, and plans again.
+ * Thrown if a decision of the {@link ReadPlanner} needs a statistic that can be obtained only by
+ * running jobs. The caller obtains the statistic, and calls the planner again.
  */
 public final class MissingStatistics extends Exception {
 

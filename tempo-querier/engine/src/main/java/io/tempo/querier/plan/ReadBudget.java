@@ -5,26 +5,29 @@ import io.tempo.core.split.FragmentSource;
 import java.util.List;
 
 /**
- * The thresholds beyond which the planner lets a query read only a part of its data. Those that
- * tests need to lower are record components, and the others are constants. Samples that a job draws
- * within a table are sized elsewhere: that of {@code compare()} in {@code SeriesTask}, and that of
- * the hint {@code sample} in {@code Sampling}. Immutable.
+ * The thresholds beyond which the planner lets a query read only a part of its data. A threshold is
+ * a record component if tests need to lower it, and otherwise a constant. Two sample sizes are
+ * defined elsewhere, because jobs draw these samples themselves. {@code SeriesTask} has the size
+ * for {@code compare()}, and {@code Sampling} has the size for the hint {@code sample}. Immutable.
  *
- * @param maxTraces the diagnosis samples a range with more traces, or with half as many if it has a
- *     filter, which costs about as much again. The default is two hours at 30,000 spans a second
- * @param pageTraces up to this many traces, the split traces of a UI page's whole time range are
- *     joined once, instead of separately for each incident
- * @param baselineTraces an incident's baseline is shortened to this size, since a comparison draws
- *     only about a hundredth of it
+ * @param maxTraces the most traces that the diagnosis reads completely; a larger range is sampled.
+ *     The limit is halved if there is a filter, because testing the filter about doubles the cost.
+ *     The default is about the number of traces that arrive in two hours at 30,000 spans per second
+ * @param pageTraces the most traces in a UI page's time range for which the split traces are joined
+ *     once for the whole range. In a larger range, they are joined separately for each incident
+ * @param baselineTraces the most traces in the baseline period of an incident. A longer period is
+ *     shortened, since a comparison samples only about a hundredth of this number
  * @param sampleTraces the size of a sample from which route series or the frequencies of attribute
  *     values are estimated
  * @param testedSplitTraces the most split traces whose spans are read to test a filter such as
  *     {@code {a} >> {b}}
  * @param unsureTraces the most split traces whose spans are read because their facts do not tell
  *     whether the request failed
- * @param tracesPerJoin with fewer traces, a join job in a querier costs more than it saves
- * @param tagBytes the size of the row groups that a tag query scans, of which it reads a few
- *     columns. The default is about 90 minutes at 80,000 spans a second, in under 200 jobs
+ * @param tracesPerJoin the fewest traces for which a join is run in a querier. With fewer, the job
+ *     costs more than it saves
+ * @param tagBytes the limit on the total size of the row groups that a tag query scans, although it
+ *     reads only a few of their columns. The default covers about 90 minutes of data at 80,000
+ *     spans per second, and takes under 200 jobs
  */
 public record ReadBudget(
         long maxTraces,

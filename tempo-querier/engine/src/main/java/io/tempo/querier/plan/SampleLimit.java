@@ -12,7 +12,7 @@ import java.util.function.Predicate;
  * @param blocks the most blocks that are counted
  * @param neighbours the most further blocks that are read to complete split traces
  * @param isForced whether to sample even a range that is short enough to be read completely
- * @param focus the errors that the sample should have before all others
+ * @param focus the errors whose blocks are preferred when the sample is drawn
  * @param needed the errors that the caller counts; if they are few, one block for each may suffice
  */
 public record SampleLimit(

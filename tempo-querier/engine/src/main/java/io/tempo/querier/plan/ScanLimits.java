@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * Chooses which scans run if a search or a tag query exceeds its limit. Their results are not
- * scaled, unlike those of a {@link ScanSample}. Recent data is always scanned.
+ * Chooses which scans run if a search or a tag query exceeds its limit. The results of these scans
+ * are not scaled up, unlike those of a {@link ScanSample}. Recent data is always scanned.
  */
 final class ScanLimits {
 

@@ -30,15 +30,18 @@ import java.util.UUID;
 import java.util.function.ToDoubleFunction;
 
 /**
- * A sample of the scans of a metrics query, for the hint {@code scan_traces}. The scans of stored
- * blocks are drawn evenly over time, with at least one for each interval, and their series are
- * scaled up to the traces of all scans in the interval ({@link SourceTimes}). Recent data is
- * scanned completely. So are the blocks with the largest bursts of errors, or those in the time
- * range that {@code compare} selects.
+ * A sample of the scan jobs of a metrics query, which is drawn if the query would read more traces
+ * than the hint {@code scan_traces} allows. The jobs on stored blocks are drawn evenly over time,
+ * with at least one for each time step of the chart. The values of each step are then multiplied by
+ * the ratio of all traces in that step to the scanned ones. {@link SourceTimes} estimates these
+ * numbers of traces.
  *
- * <p>A chart needs data in every interval, and reads it in one pass without joins. So this draws
- * hundreds of row groups, and each interval gets a weight. In contrast, {@link BlockSampler} draws
- * a few whole blocks, and each block gets a weight.
+ * <p>Recent data is always scanned completely. Up to a limit, so are the blocks with the largest
+ * bursts of errors, and the blocks in the time range that {@code compare()} selects.
+ *
+ * <p>A chart needs data for every time step, and reads the data only once. So this class draws
+ * hundreds of row groups, and computes a weight for each step. In contrast, {@link BlockSampler}
+ * draws a few whole blocks, and computes a weight for each block.
  */
 public final class ScanSample implements Coverage {
 

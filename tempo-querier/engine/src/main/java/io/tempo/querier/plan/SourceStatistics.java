@@ -18,13 +18,13 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * The statistics about a query's sources that the {@link ReadPlanner} has been given so far. Unlike
- * the blocks' metadata, most of them take jobs to read. Immutable.
+ * the blocks' metadata, most of them can be obtained only by running jobs. Immutable.
  *
  * @param features the features that some connected querier supports
  * @param matches tells whether a source may have traces that pass the request's filter
  * @param errors the precomputed error counts of some blocks, each identified by its position in the
  *     list of these blocks
- * @param recentRanges the hash ranges of the live-stores that have reported theirs
+ * @param recentRanges the hash ranges that live-stores have reported so far
  */
 public record SourceStatistics(
         Set<JobFeature> features,

@@ -12,10 +12,10 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Estimates how the traces of each source are distributed over time, which samples need for their
- * weights. The index of a block has that distribution. The traces of any other source are assumed
- * to be spread evenly over its time range. Times are Unix seconds, and ranges include both ends.
- * Immutable.
+ * Estimates how the traces of each source are distributed over time. Samplers need this estimate to
+ * compute their weights. The index of a block has that distribution. The traces of any other source
+ * are assumed to be spread evenly over its time range. Times are Unix seconds, and ranges include
+ * both ends. Immutable.
  */
 public final class SourceTimes {
     private static final long SECOND = 1_000_000_000;

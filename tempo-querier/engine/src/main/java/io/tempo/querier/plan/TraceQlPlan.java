@@ -5,8 +5,8 @@ import io.tempo.querier.job.PlannedJob;
 import java.util.List;
 
 /**
- * The plan of a search, a metrics query or a tag query. It covers the data that indexes have
- * neither excluded nor answered for. Immutable.
+ * The plan of a search, a metrics query or a tag query. It covers only the data that still has to
+ * be scanned after the indexes were consulted. Immutable.
  *
  * @param scans the jobs to run, in their order
  * @param candidates the number of scans that it would take to read all of that data

@@ -23,9 +23,9 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Runs jobs on the recent data of a replica. It runs them directly if that is this process, and
- * otherwise calls the replica's {@link LiveStoreServer}. If a replica does not answer, the result
- * names it, and the response is marked as partial. Thread-safe.
+ * Runs jobs on the recent data of a replica. It runs them directly if the replica is this process,
+ * and otherwise calls the replica's {@link LiveStoreServer}. If a replica does not answer, the
+ * result names that replica, and the response is marked as partial. Thread-safe.
  */
 public final class PeerJobs implements JobRunner {
     private final Supplier<MembershipSnapshot> snapshot;

@@ -26,9 +26,9 @@ import java.util.function.Supplier;
 
 /**
  * Distributes the scans of stored blocks, and the jobs on day files, among the replicas. Each job
- * goes to the replica that its affinity key selects. So a query uses the processors of all
- * replicas, and each caches only its share of the data. If the other replica fails in any way, the
- * job runs here instead. Thread-safe.
+ * goes to the replica that is selected by a hash of the data that the job reads. So a query uses
+ * the processors of all replicas, and each caches only its share of the data. If the other replica
+ * fails in any way, the job runs here instead. Thread-safe.
  */
 public final class SpreadScans implements JobRunner {
     private static final Logger LOG = LoggerFactory.getLogger(SpreadScans.class);

@@ -28,6 +28,11 @@ import java.util.Map;
  * on everything that distributors of 0.8 write.
  *
  * <p>Memory: 21 to 43 bytes for each unexpired record. Not thread-safe.
+ *
+ * <p>The metrics-generator looks back only as far as its ingestion slack, the time in which it
+ * still accepts spans. The fingerprints are kept outside the memory pool, because all readers must
+ * remember the same ones. They take under 1.5 MB for a partition with 100 records per second, and
+ * at most 25 MB. A block-builder has two copies.
  */
 public final class RepeatedRecords {
 

@@ -18,6 +18,9 @@ import java.util.List;
  * the other, and there are no cycles. So one copy of each span remains if all blocks leave out what
  * their originals have.
  *
+ * <p>The job that removes a block's duplicates waits while an overlapping block is in another job
+ * or might still be restored. Otherwise both blocks could drop a span, or both could keep it.
+ *
  * @param block its origin is {@link BlockOrigin#UNKNOWN}
  * @param originals the blocks that may share spans with it, and that keep them
  */

@@ -19,9 +19,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Rewrites a response of the HTTP API so that it takes few tokens of a language model. The root
- * cause comes first, times become text, and attributes become objects. Fields that are empty, or
- * that only the web UI needs, are removed.
+ * Rewrites a response of the HTTP API so that a language model needs fewer tokens to read it. The
+ * root cause comes first, times become text, and attributes become objects. Fields that are empty,
+ * or that only the web UI needs, are removed.
  */
 public final class ShortForm {
 

@@ -11,8 +11,9 @@ import java.util.Base64;
 import java.util.function.UnaryOperator;
 
 /**
- * Checks requests of the MCP revision 2026-07-28, which has no {@code initialize} request. Instead,
- * each request names its revision, and repeats its method in HTTP headers for proxies.
+ * Validates requests that use revision 2026-07-28 of the MCP protocol. That revision has no {@code
+ * initialize} handshake. Instead, each request names its revision, and repeats its method in HTTP
+ * headers for proxies.
  */
 final class StatelessRevision {
 

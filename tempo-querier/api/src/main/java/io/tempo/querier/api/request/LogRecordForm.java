@@ -19,7 +19,10 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** How the trace API returns log records, by its parameter {@code log_records}. */
+/**
+ * The form in which the trace API returns log records. The caller chooses it with the parameter
+ * {@code log_records}.
+ */
 public enum LogRecordForm {
     /** As events of their spans. */
     EVENTS,

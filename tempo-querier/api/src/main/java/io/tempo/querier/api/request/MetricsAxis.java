@@ -4,8 +4,8 @@ import io.tempo.core.model.GoDuration;
 import io.tempo.core.traceql.metrics.TimeAxis;
 
 /**
- * Chooses the start, end and step of a metrics query. The result never ends later than now, minus
- * {@code query_end_cutoff}.
+ * Chooses the start, end and step of a metrics query. The result ends at least {@code
+ * query_end_cutoff} before the current time.
  *
  * @param nowNanos the current time in Unix nanoseconds
  * @param cutoffNanos how long before now a query must end; 0 lets it end now

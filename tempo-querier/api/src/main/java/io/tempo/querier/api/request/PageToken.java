@@ -16,8 +16,9 @@ import java.util.Optional;
  * so any query-frontend can continue it at any time. It needs no signature, because a forged token
  * only gives another page of the caller's own data.
  *
- * @param question a hash of the query or the tags
- * @param window the time range of the first page, so that relative times do not move
+ * @param question a hash of the search's TraceQL query, or of the tags that it searches for
+ * @param window the time range of the first page, so that a range such as "the last hour" stays the
+ *     same on later pages
  */
 public record PageToken(int question, TimeWindow window, SearchPage page) {
 

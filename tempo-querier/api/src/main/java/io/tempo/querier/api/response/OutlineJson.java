@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.function.IntConsumer;
 
 /**
- * Writes the outline of a trace, which has the span fields needed to draw it, as JSON. For one
- * thread.
+ * Writes the outline of a trace as JSON. An outline has only the span fields that are needed to
+ * draw the trace. Not thread-safe.
  */
 public final class OutlineJson {
 

@@ -16,8 +16,8 @@ import java.io.UncheckedIOException;
 import java.util.List;
 
 /**
- * Writes the outline of a trace, which has the span fields needed to draw it, as {@code
- * outline.proto} describes it. For one thread.
+ * Writes the outline of a trace in the format of {@code outline.proto}. An outline has only the
+ * span fields that are needed to draw the trace. Not thread-safe.
  */
 public final class OutlineProtobuf {
 

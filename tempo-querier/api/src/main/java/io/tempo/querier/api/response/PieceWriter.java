@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 
 /**
  * Sends a large response in pieces. One piece is encoded while the previous one is compressed and
- * sent, so a slow client holds at most two pieces in memory. For one thread.
+ * sent, so a slow client holds at most two pieces in memory. Not thread-safe.
  */
 public final class PieceWriter {
 

@@ -23,7 +23,7 @@ import java.util.function.Consumer;
 /**
  * Writes the response to a lookup by trace id, page by page, in pieces of about {@link
  * PieceWriter#PIECE} bytes. In protobuf each page is a message of its own, and parsers merge these
- * into one. For one thread.
+ * into one. Not thread-safe.
  */
 public final class TraceBody {
 

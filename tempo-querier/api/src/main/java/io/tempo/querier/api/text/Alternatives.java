@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Proposes other queries when the user's query finds nothing. It takes the conditions that the
- * query's first filter joins with {@code &&}, and each proposal changes one of them.
+ * Proposes other queries when the user's query finds nothing. It splits the query's first filter
+ * into conditions at each {@code &&}. Each proposal changes one of these conditions.
  */
 public final class Alternatives {
 

@@ -17,10 +17,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds the terms in a typed text that exclude whole traces. These are {@code name!=value}, and a
- * word, phrase, comparison or parenthesis that follows {@code -}, {@code !} or {@code NOT}.
+ * Finds the terms in a user's search text that exclude whole traces. One form is {@code
+ * name!=value}. The other is a word, phrase, comparison or parenthesized group that follows {@code
+ * -}, {@code !} or {@code NOT}.
  *
- * @param conditions in TraceQL; a trace is left out if one of its spans meets one of them
+ * @param conditions the terms as TraceQL conditions. A trace is left out if any of its spans meets
+ *     any of these conditions
  * @param rest the text without these terms
  */
 record Negations(List<String> conditions, String rest) {

@@ -15,11 +15,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Converts a text of words and {@code key=value} terms to TraceQL. A comparison becomes a condition
- * if its key is a field or resembles one. Everything else is searched for as words, and so is a
- * whole SQL statement. {@link Negations} exclude whole traces.
+ * Converts a text of words and {@code key=value} terms to TraceQL. A {@code key=value} term becomes
+ * a condition if its key is the name of a field, or resembles such a name. Everything else is
+ * searched for as words, and so is a whole SQL statement. {@link Negations} exclude whole traces.
  *
- * @param notes where the query may not be what the user expects
+ * @param notes messages that tell the user where the query may differ from what they meant
  */
 public record TypedText(String query, List<String> notes) {
 

@@ -21,10 +21,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Turns the faults of one tenant into alerts, and remembers these between searches. So an alert
- * keeps firing when a search fails. It also keeps firing when another service is blamed for its
- * fault, when the fault becomes more severe, or when requests stop. After a restart, the alerts are
- * read back from Alertmanager. Thread-safe.
+ * Turns the faults of one tenant into alerts, and remembers the alerts from one search for
+ * incidents to the next. So an alert keeps firing when such a search fails. It also keeps firing
+ * when another service is blamed for its fault, when the fault becomes more severe, or when
+ * requests stop. After a restart, the alerts are read back from Alertmanager. Thread-safe.
  */
 final class TenantAlerts {
 

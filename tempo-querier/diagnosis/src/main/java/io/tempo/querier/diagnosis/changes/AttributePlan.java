@@ -13,9 +13,10 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Names the spans whose attributes may explain the findings of a comparison. A quick comparison
- * returns this plan in place of the attributes. The client passes it back in a later request, which
- * then reads the attributes without repeating the comparison. Immutable.
+ * Lists the spans whose attributes may explain why the current traces differ from a baseline.
+ * Reading attributes is slow, so a client can ask for a comparison without them, and gets this plan
+ * instead. The client passes it back in a later request, which then reads the attributes without
+ * repeating the comparison. Immutable.
  */
 public final class AttributePlan {
     final List<Calls> calls;

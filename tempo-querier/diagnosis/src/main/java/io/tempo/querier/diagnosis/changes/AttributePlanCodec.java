@@ -25,7 +25,10 @@ import java.util.List;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
 
-/** Converts an {@link AttributePlan} to and from a URL parameter, which is compressed to fit. */
+/**
+ * Converts an {@link AttributePlan} to and from a URL parameter. The plan is compressed so that it
+ * fits in a URL.
+ */
 final class AttributePlanCodec {
     private static final int VERSION = 1;
     private static final int MAX_BYTES = 1 << 20;

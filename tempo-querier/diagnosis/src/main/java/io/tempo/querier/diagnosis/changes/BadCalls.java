@@ -26,7 +26,8 @@ import java.util.stream.LongStream;
  * Selects the bad (slow or failed) calls of one operation, and finds the attributes that
  * distinguish them from its other calls.
  *
- * @param limitMicros calls that take longer are bad; negative if those with an error are
+ * @param limitMicros the duration above which a call is bad. If it is negative, the calls with an
+ *     error are the bad ones
  */
 public record BadCalls(Operation operation, long limitMicros) {
 

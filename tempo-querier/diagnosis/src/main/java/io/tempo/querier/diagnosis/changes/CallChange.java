@@ -13,8 +13,8 @@ import java.util.stream.DoubleStream;
 
 /**
  * Tests whether an operation is called more or less often than in the baseline. Calls are counted
- * per call of the parent, so when a whole subtree is repeated or missing, only its top shows as a
- * change.
+ * per call of the parent operation. So if a whole subtree of calls is repeated or missing, only the
+ * subtree's top operation is reported as changed.
  */
 final class CallChange {
 

@@ -14,8 +14,9 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * A node of a {@link CallTree}: an operation at one path from a root. It holds the {@link
- * NodeCalls} of each current trace and each baseline trace that reached it. Not thread-safe.
+ * A node of a {@link CallTree}: one operation, as it is reached by one path of calls from the root.
+ * It holds the {@link NodeCalls} of each current trace and each baseline trace that reached it. Not
+ * thread-safe.
  */
 final class CallNode {
 

@@ -36,8 +36,8 @@ import java.util.stream.Stream;
 
 /**
  * Merges the call trees of the current and the baseline traces into one tree for each root
- * operation. Background work and requests that were refused for lack of a route are left out,
- * unless there are no other traces.
+ * operation. It leaves out background work, and requests that were refused because they matched no
+ * route. They are included only if there are no other traces.
  */
 final class CallTree {
 

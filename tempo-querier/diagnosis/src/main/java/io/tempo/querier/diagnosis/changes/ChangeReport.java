@@ -10,8 +10,8 @@ import java.util.List;
  * Durations are in milliseconds, and shares are from 0 to 1.
  *
  * @param findings the most important first; empty if nothing changed
- * @param attributes values that are more frequent in the current traces, in the operations of the
- *     top three findings and their ancestors
+ * @param attributes the attribute values that are more frequent in the current traces than in the
+ *     baseline. Only the operations of the top three findings and their ancestors are examined
  * @param values the attribute values in the operations of the top three findings; empty unless they
  *     were requested
  * @param attributePlan null if attributes were read. Otherwise {@code attributes}, {@code values}

@@ -18,8 +18,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The samples of the current traces and of their baseline. A trace that passes both filters counts
- * only as current. So a baseline that contains the current traces means "all the other traces".
+ * The samples of the current traces and of their baseline. Each side is selected by a filter, and a
+ * trace that passes both filters counts only as current. So if the baseline's filter also matches
+ * the current traces, these are compared with the rest of its matches.
  */
 record ComparedSamples(
         DiagnosisSession session,

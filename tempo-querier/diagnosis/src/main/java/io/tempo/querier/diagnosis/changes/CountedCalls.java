@@ -8,8 +8,9 @@ import io.tempo.querier.diagnosis.traces.OperationCounts;
 import java.util.Optional;
 
 /**
- * Compares the full counts of each operation between the current traces and the baseline. The
- * counts reveal changes that are too rare to show in the samples. Immutable.
+ * Compares how often each operation occurs in the current traces and in the baseline, counting all
+ * traces instead of a sample. The counts reveal changes that are too rare to show in the samples.
+ * Immutable.
  */
 final class CountedCalls {
 

@@ -13,8 +13,8 @@ import java.util.Optional;
  * @param service the service that is most likely at fault
  * @param text the change in words, without the operation's name
  * @param deltaMillis the change in duration for a request that reaches the operation
- * @param importance a rank that is comparable between kinds; about 1 if the change fails every
- *     request, or accounts for all of a request's time
+ * @param importance a score by which changes of different kinds are ranked. It is about 1 if the
+ *     change fails every request, or accounts for all of a request's time
  */
 record Difference(
         Kind kind,

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Finds the attribute values, such as a version or a tenant, that distinguish the requests with the
- * three most important changes from the baseline.
+ * Finds the attribute values, such as a version or a tenant, in which the changed requests differ
+ * from the baseline. It does so for the three most important changes.
  */
 final class DifferingAttributes {
 

@@ -16,10 +16,11 @@ import java.util.stream.Stream;
 
 /**
  * The share of an operation's calls in which an error begins, in the baseline and in the current
- * traces. Errors that the operation only passes on belong to another operation.
+ * traces. An error that the operation only passes on is counted for the operation in which it
+ * began.
  *
- * @param failed the part of {@code after - before} that is due to errors that may fail a request,
- *     as opposed to harmless ones
+ * @param failed how much of the change {@code after - before} comes from errors that can fail a
+ *     request. The rest comes from harmless errors
  */
 record ErrorShares(OperationNodes nodes, double before, double after, double failed) {
 

@@ -16,9 +16,9 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * The sum of all calls that one trace makes to one node of a {@link CallTree}. It has its own copy
- * of the numbers that the statistical tests read, because following a reference for each would cost
- * a CPU cache miss.
+ * The sum of all calls that one trace makes to one node of a {@link CallTree}. The numbers that the
+ * statistical tests read are copied into this object, because reading each through a reference
+ * would cost a CPU cache miss.
  *
  * @param isOrigin whether an error began in one of the calls
  */

@@ -18,12 +18,14 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * The nodes of one operation in a call tree. Each node's current calls are compared with its own
- * baseline calls. The nodes are then averaged with the same weights on both sides, which are their
- * current requests. So a changed mix of call paths does not look like a change of the operation.
+ * baseline calls. The nodes are then averaged. Each node is weighted by its number of current
+ * requests, both in the current average and in the baseline's. So a changed mix of call paths does
+ * not look like a change of the operation.
  *
- * @param nodes the one with the most current requests first
+ * @param nodes the nodes, beginning with the one that has the most current requests
  * @param allRequests the estimated number of all current requests
- * @param tests how many operations are tested in all, to correct for multiple tests
+ * @param tests how many operations are tested in all. The significance test needs this number to
+ *     correct for multiple comparisons
  */
 record OperationNodes(List<CallNode> nodes, double allRequests, int tests) {
 

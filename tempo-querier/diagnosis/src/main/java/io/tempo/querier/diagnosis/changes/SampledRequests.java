@@ -26,8 +26,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * A sample of the current requests or of the baseline's. It leaves out the newest traces, whose
- * spans may still be arriving (see {@link IncompleteTraces}).
+ * A sample of the current requests or of the baseline's requests. It leaves out the newest traces,
+ * whose spans may still be arriving (see {@link IncompleteTraces}).
  */
 final class SampledRequests {
 

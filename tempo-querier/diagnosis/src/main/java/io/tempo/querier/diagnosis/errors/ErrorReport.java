@@ -10,15 +10,15 @@ import java.util.List;
  * The errors in the traces that a filter selects, as {@code /api/errors} returns them. All counts
  * are numbers of traces.
  *
- * @param failedRequests the requests that failed. The next four fields count the other requests
- *     with errors, one for each {@link io.tempo.core.cause.Outcome}
- * @param backgroundTraces traces with errors that are not requests, such as lone calls and
- *     connections
+ * @param failedRequests the requests that failed. The next four fields count the requests that had
+ *     an error but did not fail, with one field for each such {@link io.tempo.core.cause.Outcome}
+ * @param backgroundTraces the traces that have errors but are not requests, such as a trace that
+ *     consists of one outgoing call or connection
  * @param incompleteRequests requests that are in no group, because the span in which their error
  *     began has not arrived
  * @param estimated whether some of these figures are estimates
- * @param groups new and growing groups first, then those that fail requests, then the most
- *     frequent; noise comes last
+ * @param groups the error groups. New and growing groups come first, then those that fail requests,
+ *     then the most frequent ones. Groups that count as noise come last
  */
 public record ErrorReport(
         long failedRequests,

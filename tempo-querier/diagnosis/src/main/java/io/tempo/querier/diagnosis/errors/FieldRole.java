@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 
 /**
  * Classifies an attribute by its key, according to what it tells about who is affected by an error.
- * The most telling role comes first.
+ * The constants are ordered from the most to the least informative.
  */
 enum FieldRole {
     TENANT("(.*[._-])?(tenant|account|org|organi[sz]ation|workspace)([._-]?(id|name|slug))?"),

@@ -22,8 +22,8 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
 /**
- * Warns about services whose span names contain a variable part, such as an id, that is not
- * recognized and replaced. The errors of such spans cannot be grouped, and their changes cannot be
+ * Warns about services whose span names contain a variable part, such as an id, that the naming
+ * rules fail to mask. The errors of such spans cannot be grouped, and their changes cannot be
  * found.
  */
 public final class HighCardinalityNames {

@@ -13,7 +13,7 @@ import java.util.Comparator;
 /**
  * Finds the namespace of the service that an incident affects: its {@code k8s.namespace.name}, or
  * else its {@code service.namespace}. The namespace is a label of the alert, and must not change
- * while that fires. So only the spans around the incident's start are read.
+ * while the alert fires. So only the spans around the incident's start are read.
  */
 final class AffectedNamespace {
     private static final String FIELD = "resource.k8s.namespace.name";

@@ -19,9 +19,10 @@ import java.util.stream.IntStream;
  * requests are called "bad" here, and a {@link Signal} tells which they are.
  *
  * <p>A candidate period begins at a time step with too many bad requests. The hour before that step
- * remains the baseline for the whole period. The period's start and end are the ones with the
- * highest likelihood ratio (Levin and Kline, "The cusum test of homogeneity", 1985). So a period
- * depends only on the time around it, and not on the range that was queried.
+ * remains the baseline for the whole period. The period's start and end are chosen to maximize the
+ * likelihood ratio of a raised rate of bad requests to the baseline's rate (Levin and Kline, "The
+ * cusum test of homogeneity", 1985). So a period depends only on the time around it, and not on the
+ * range that was queried.
  */
 final class ChangePointSearch {
 

@@ -12,7 +12,8 @@ import java.util.Map;
  *
  * @param addedMillis the waiting time that the delay has added, for all requests together
  * @param slow the slow requests
- * @param usual the same requests, had they been as fast as in the baseline
+ * @param usual the totals that the same requests would have if they had been as fast as in the
+ *     baseline
  */
 record DelayAnomaly(
         SeriesKey subject,

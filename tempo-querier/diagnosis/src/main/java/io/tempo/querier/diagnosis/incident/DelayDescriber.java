@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Describes a slowdown, from the slow requests among the traces of its time. */
+/** Describes a slowdown by examining the slow requests that occurred during it. */
 record DelayDescriber(
         DetectedIncident detected, FilteredTraces filteredTraces, IncidentText wording) {
 

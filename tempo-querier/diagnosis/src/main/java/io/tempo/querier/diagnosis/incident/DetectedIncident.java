@@ -19,8 +19,8 @@ import java.util.stream.IntStream;
  * A {@link Fault} with its start and end, and the time series in which it was found. Times are Unix
  * seconds.
  *
- * @param end the second after the fault's last step; if it is ongoing, the end of the queried time
- *     range
+ * @param end the first second after the fault's last time step; if it is ongoing, the end of the
+ *     queried time range
  */
 record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boolean isOngoing) {
 

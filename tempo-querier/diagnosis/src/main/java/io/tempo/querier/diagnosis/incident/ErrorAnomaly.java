@@ -10,7 +10,8 @@ import java.util.Map;
 /**
  * A period in which far more requests had an error than in the baseline.
  *
- * @param fails whether the error fails requests, rather than being handled or a refusal
+ * @param fails whether the error fails requests, as opposed to an error that is handled, or that
+ *     only refuses a request
  * @param extraRequests the requests with the error beyond those that the baseline predicts
  */
 record ErrorAnomaly(

@@ -19,7 +19,10 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/** Describes an incident of errors, from the error groups of its time. Not thread-safe. */
+/**
+ * Describes an incident in which errors increased, by grouping the errors that occurred during it.
+ * Not thread-safe.
+ */
 final class ErrorDescriber {
 
     /**

@@ -16,9 +16,9 @@ import java.util.Optional;
 
 /**
  * Finds the times in which a rare route, such as a scheduled job, failed several times in a row
- * after it used to succeed. {@link ChangePointSearch} misses these: the hour before has too few
- * runs, and the pauses between them end its periods. The baseline here reaches back until it has
- * enough runs.
+ * after it used to succeed. {@link ChangePointSearch} misses such failures, because its baseline of
+ * one hour has too few runs, and because it treats the pause between two runs as the end of an
+ * anomaly. This class extends its baseline into the past until it has enough runs.
  */
 final class FailureStreaks {
 

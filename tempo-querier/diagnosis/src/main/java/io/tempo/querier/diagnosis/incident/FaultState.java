@@ -11,13 +11,14 @@ import java.util.stream.Collectors;
  * What an alert needs to know about the latest state of a fault.
  *
  * @param id the ID of the incident
- * @param namespace see {@link AffectedNamespace}; "" if it is unknown, or was not described
+ * @param namespace see {@link AffectedNamespace}; "" if the namespace is unknown, or if the search
+ *     did not describe this incident in detail
  * @param kind the symptom that determines the fault's severity; never {@link IncidentKind#FAILING}
  * @param suspects the services and dependencies to which the symptoms point. The one that is
  *     blamed, the culprit, may change while the fault lasts
  * @param since the start of the fault's first occurrence
- * @param end the last time at which the fault showed
- * @param incident empty if it was not described
+ * @param end the last time at which the fault was observed
+ * @param incident the incident as users see it; empty if the search did not describe it in detail
  */
 public record FaultState(
         String id,

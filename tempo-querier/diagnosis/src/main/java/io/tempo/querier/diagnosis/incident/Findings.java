@@ -11,11 +11,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The cause, the impact and the examples of an incident. The describer of each kind of anomaly
- * returns these to the {@link IncidentDescriber}.
+ * The cause, the impact and the examples of an incident. Each kind of anomaly has a class that
+ * finds these, such as {@link ErrorDescriber}, and returns them to the {@link IncidentDescriber}.
  *
  * @param cause the anomaly that gives the incident its title
- * @param measured the anomaly that gives its before-and-after figure
+ * @param measured the anomaly whose values before and during the incident are shown to users
  * @param error null unless the incident is about errors
  */
 record Findings(

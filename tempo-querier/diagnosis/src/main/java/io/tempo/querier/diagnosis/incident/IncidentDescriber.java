@@ -17,8 +17,9 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * Turns a {@link RatedIncident} into the incident that users see. The describer of its kind finds
- * the root cause and the affected requests; this class adds what all kinds have. Not thread-safe.
+ * Turns a {@link RatedIncident} into the incident that users see. A class for the specific kind of
+ * incident, such as {@link ErrorDescriber}, finds the root cause and the affected requests. This
+ * class adds the fields that are common to all kinds. Not thread-safe.
  */
 final class IncidentDescriber {
 

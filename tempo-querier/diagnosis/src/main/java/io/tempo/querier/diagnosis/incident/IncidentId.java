@@ -17,6 +17,10 @@ import java.util.regex.Pattern;
  * 20260314-090700-3fa9c1}. With the id, an incident can be found again although incidents are not
  * stored.
  *
+ * <p>While traces are split across blocks, an incident may appear to start one or two time steps
+ * early, if a caller had an unrelated error just before. Compaction corrects the start, which
+ * changes the id. A link with either id finds the incident.
+ *
  * @param second the start in Unix seconds; the text shows it in UTC
  * @param cause six hexadecimal digits
  */

@@ -13,7 +13,8 @@ import java.util.List;
  * The incidents of a time range, as {@code /api/incidents} returns them. Shares are from 0 to 1,
  * and durations are in milliseconds.
  *
- * @param incidents ongoing incidents first, the worst first; then ended ones, the most recent first
+ * @param incidents the ongoing incidents in order of decreasing severity, followed by the ended
+ *     ones from newest to oldest
  * @param stepMs the precision of starts and ends
  * @param changes the comparison of the first incident with its baseline, including attribute
  *     values; may be null

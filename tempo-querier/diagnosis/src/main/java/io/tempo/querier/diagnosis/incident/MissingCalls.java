@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Finds the calls that slow requests lack although their route always makes them. A span is sent
- * only when it ends, so the wait for a call that hangs looks like time in the caller's own code.
+ * Finds the calls that are missing from the traces of slow requests, although their route always
+ * makes them. A span is sent only when it ends, so the wait for a call that hangs looks like time
+ * in the caller's own code.
  */
 final class MissingCalls {
 

@@ -6,10 +6,10 @@ import io.tempo.querier.diagnosis.incident.series.Signal;
 import java.util.List;
 
 /**
- * Tells a slowdown of several routes from a change in their mix. If a route with a long tail is
- * added or becomes popular, the service's share of slow requests rises although no route has
- * changed (Simpson's paradox). So each route is compared only with its own baseline, and the
- * evidence of all is added up.
+ * Distinguishes a real slowdown of several routes from a shift of traffic between them. If a route
+ * with many slow requests is added or becomes popular, the service's share of slow requests rises
+ * although no route has changed (Simpson's paradox). So each route is compared only with its own
+ * baseline, and the evidence from all routes is added up.
  */
 final class RouteMix {
 

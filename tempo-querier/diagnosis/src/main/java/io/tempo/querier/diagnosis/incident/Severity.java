@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonValue;
 
 import java.util.Locale;
 
-/** How urgently an incident needs attention, the least urgent first. */
+/** How urgently an incident needs attention. The constants are in order of increasing urgency. */
 public enum Severity {
     /** It is brief, affects few requests, or is no worse than the day before. */
     MINOR,

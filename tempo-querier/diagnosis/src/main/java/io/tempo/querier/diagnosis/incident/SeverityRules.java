@@ -17,8 +17,13 @@ import java.util.OptionalInt;
 /**
  * Decides whether an incident is more than {@link Severity#MINOR}. It must last for a while, affect
  * many requests, and be clearly worse than anything that the same routes did in the day before. The
- * rules are tried at each step of the incident, so its severity does not fall while it goes on.
- * What happens only to health checks and scrapes is not rated.
+ * rules are tried at each step of the incident, so its severity does not fall while it goes on. An
+ * incident that affects only health checks and metrics scrapes stays minor.
+ *
+ * <p>A small increase in latency should not alert. So the requests of the day before count as slow
+ * from a lower threshold: half of the incident's threshold, or 70% of it in the rules for 30
+ * minutes or more. That day is read in steps of one minute, or of ten minutes if the tenant has
+ * more than about 200 series.
  */
 final class SeverityRules {
 

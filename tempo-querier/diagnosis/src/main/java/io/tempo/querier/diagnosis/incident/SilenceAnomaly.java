@@ -14,10 +14,11 @@ import java.util.function.IntToDoubleFunction;
  * @param isBlackout whether all services were silent
  * @param usualPerSecond the requests per second in the hour before
  * @param expected the requests that should have arrived
- * @param arrived the requests that did
+ * @param arrived the requests that did arrive
  * @param storedShare the share of the usual requests that a sampler keeps
- * @param exposureUntil gives the time from the start of the silence to a step, or for a consumer
- *     the messages sent in that time. Missing requests are assumed to be proportional to it
+ * @param exposureUntil returns the time from the start of the silence to a given time step. For a
+ *     consumer, it returns the number of messages sent in that time instead. The number of missing
+ *     requests is assumed to be proportional to this value
  */
 record SilenceAnomaly(
         SeriesKey subject,

@@ -25,6 +25,7 @@ import java.util.stream.IntStream;
  * Finds silences: times in which steady traffic suddenly stops or nearly stops. It examines the
  * traffic of all services together, of each service, and of each message consumer. If the producers
  * of a consumer are known, the consumer is expected to receive messages only while they send some.
+ * If several consumers of a service stop together, their missing messages are added up.
  */
 final class SilenceDetector {
 

@@ -42,9 +42,8 @@ import java.util.TreeMap;
 import java.util.stream.LongStream;
 
 /**
- * Finds the traces that an incident of slow requests has affected, such as those that spent too
- * long on one route's database calls. It counts them by root operation, and picks an example. Not
- * thread-safe.
+ * Finds the traces that a slowdown has affected, such as those that spent too long on one route's
+ * database calls. It counts them by root operation, and picks an example. Not thread-safe.
  */
 public final class SlowRequests {
 

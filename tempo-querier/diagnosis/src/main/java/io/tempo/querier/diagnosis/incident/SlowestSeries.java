@@ -14,9 +14,9 @@ import java.util.Set;
 
 /**
  * Chooses which series of a long range are searched for slowdowns. That search takes about 20 µs
- * for each step with requests, or a minute for thousands of series over two weeks. So it is limited
- * to the series whose worst step adds the most waiting time, which is also how slowdowns are
- * ranked.
+ * for each step with requests, or a minute for thousands of series over two weeks. So the series
+ * are ranked by the extra waiting time in their worst time step, and only the top ones are
+ * searched. Slowdowns are ranked by extra waiting time too.
  */
 final class SlowestSeries {
 

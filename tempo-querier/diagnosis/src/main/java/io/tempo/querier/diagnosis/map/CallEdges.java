@@ -27,6 +27,11 @@ import java.util.function.Predicate;
  * because that service is down or its span has not arrived. Such a call is assigned to the service
  * that usually answers calls to the same address. If the callee stays unclear, a successful call
  * may be left out, but a failed one never is.
+ *
+ * <p>If a call has failed, the service behind its address is also looked for in the hour before the
+ * queried range, because that service may have been down throughout the range. A new external
+ * server appears on the map only after some seconds, because it may be a traced service whose spans
+ * are late. It appears at once if a call to it fails.
  */
 final class CallEdges {
     /**

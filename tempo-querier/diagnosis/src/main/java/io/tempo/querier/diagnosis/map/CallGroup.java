@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
 /**
  * The calls from one service that have the same target and outcome.
  *
- * @param callee the service whose spans answer the calls; "" if they are unanswered
+ * @param callee the service whose spans answer the calls; "" if the calls have no span of a callee
  * @param durations the durations of the calls; empty if the calls were only counted
  */
 record CallGroup(

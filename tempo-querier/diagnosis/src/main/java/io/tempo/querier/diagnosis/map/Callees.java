@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Learns from answered calls which services are behind an address or an RPC interface, and which
- * databases each service uses.
+ * Uses the calls that have both a client and a server span to learn which services are behind an
+ * address or an RPC interface, and which databases each service uses.
  */
 final class Callees {
     private static final Pattern LOOPBACK = Pattern.compile("localhost\\b|127\\.|\\[?::1\\b");

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * A time at the end of the queried range in which many requests to a service fail.
  *
  * @param service the full name of the service
- * @param startSeconds the start of the outage's first whole step
+ * @param startSeconds the start of the first time step that lies wholly in the outage
  * @param failed the number of requests that have failed since then
  * @param growth the number of requests during the outage, divided by the number in the earlier part
  *     of the range

@@ -7,7 +7,8 @@ import java.util.List;
 /**
  * The service map, as {@code /api/map} returns it.
  *
- * @param edges those that stopped or have the most failed calls first, then the busiest
+ * @param edges the connections between services. Those whose calls have stopped or fail most often
+ *     come first, followed by the busiest ones
  */
 public record ServiceMap(List<Node> nodes, List<Edge> edges, List<String> warnings) {
 

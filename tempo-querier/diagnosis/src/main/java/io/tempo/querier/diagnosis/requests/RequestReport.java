@@ -10,8 +10,8 @@ import java.util.List;
  * @param requestsWithErrors the failed requests plus those with other errors, such as refused or
  *     handled ones
  * @param lacksRoots whether some requests have no root span, so that a query for roots misses them
- * @param estimated the names of the fields that are estimates: any of the three counts, and {@code
- *     cells}
+ * @param estimated the names of the fields whose values are estimates. It can name the three counts
+ *     of requests, and {@code cells}
  */
 public record RequestReport(
         long requests,

@@ -11,9 +11,11 @@ import io.tempo.querier.diagnosis.traces.FilteredTraces;
 
 /**
  * Tells whether an SDK or a collector sampled the traces before they were stored, in a form such as
- * "40 of 100 traces". A sampler shows this by a threshold in the span's trace state.
+ * "40 of 100 traces". A sampled span is recognized by the sampling threshold that the sampler
+ * writes into its trace state.
  *
- * @param traces 100, or the number of all traces if there are fewer
+ * @param traces the denominator of that figure. It is 100, or the number of all traces if there are
+ *     fewer
  * @param withThreshold how many of {@code traces} were sampled before they were stored. It is
  *     rounded up, so it is at least 1 if any service samples
  */

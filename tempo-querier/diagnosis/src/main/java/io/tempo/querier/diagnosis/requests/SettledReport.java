@@ -7,14 +7,15 @@ import io.tempo.querier.facts.FindSpansWithoutFacts;
 import java.util.LongSummaryStatistics;
 
 /**
- * Tells clients where to end a time range so that its diagnosis is fast. A diagnosis counts facts,
- * which are built when a block is written. For spans that are still in memory, they must be built
- * on demand, which is slow on a busy server.
+ * Tells clients where to end a time range so that its diagnosis is fast. A diagnosis reads facts,
+ * which are a few precomputed numbers for each trace and span, and are built when a block is
+ * written. For spans that are still in memory, the facts must be built on demand, which is slow on
+ * a busy server.
  *
  * @param busy whether the server has many spans without facts. If not, a diagnosis is fast up to
  *     the present
- * @param endUnixMs the time up to which facts exist, in whole seconds and at most a minute ago; the
- *     present if the server is not busy
+ * @param endUnixMs the time up to which facts exist, in whole seconds and at most a minute ago. If
+ *     the server is not busy, it is the current time
  */
 public record SettledReport(boolean busy, long endUnixMs) {
     /**

@@ -4,8 +4,8 @@ import java.util.Arrays;
 
 /**
  * Tests whether the current values tend to be larger than the baseline's. Values are compared only
- * within strata (groups of similar requests), so that a different mix of requests is not a
- * difference.
+ * within strata (groups of similar requests), so that a different mix of requests is not mistaken
+ * for a change.
  *
  * <p>This is Wilcoxon's rank-sum test with ties, stratified as by van Elteren (1960). It assumes no
  * distribution, resists outliers, and also works for values that are only 0 or 1.

@@ -7,8 +7,9 @@ import java.util.Arrays;
 /**
  * Tests whether durations changed by a factor that their usual spread does not explain. This is a
  * t-test on logarithms, within groups of similar requests. A small baseline says little about the
- * spread, so its variance is moderated with a wide prior (Smyth, 2004). The most extreme current
- * value is replaced by the second most extreme, so a single outlier is never a change.
+ * spread, so its variance is blended with a large default variance, as in the moderated t-test
+ * (Smyth, 2004). The most extreme current value is replaced by the second most extreme, so a single
+ * outlier is never reported as a change.
  */
 public final class RatioScore {
 

@@ -34,10 +34,10 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * Draws a sample of a {@link FilteredTraces}'s traces, so that their attributes can be read.
- * Reading attributes costs at least one Parquet page of every column in each row group that is
- * touched. So the sampler starts with a few row groups of one Kafka partition ({@link HashPrefix})
- * that are spread over the time range, and adds more only if these have too few matching traces.
+ * Draws a sample of some {@link FilteredTraces}, so that their attributes can be read. Reading
+ * attributes costs at least one Parquet page of every column in each row group that is touched. So
+ * the sampler starts with a few row groups, which are spread over the time range and belong to one
+ * Kafka partition ({@link HashPrefix}). It adds more only if these have too few matching traces.
  * Not thread-safe.
  */
 public final class AttributeSampler {

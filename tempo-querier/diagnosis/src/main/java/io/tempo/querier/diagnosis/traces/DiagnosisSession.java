@@ -37,8 +37,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The context of one diagnosis request. It runs queries on the traces that the caller may read, as
- * they were at one moment, and accounts for the request's memory. Methods block, and fail in the
+ * The context of one diagnosis request. It runs all the request's queries on one snapshot of the
+ * traces that the caller may read, and tracks the request's memory. Methods block, and fail in the
  * same ways as the query-frontend's. Not thread-safe.
  */
 public final class DiagnosisSession {

@@ -26,8 +26,9 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * Executes a {@link FactPlan}: it runs queries on the plan's row groups, and lists and joins their
- * split traces once. Requests with different filters can share it. Not thread-safe.
+ * Executes a {@link FactPlan}: it runs queries on the row groups that the plan selects. It finds
+ * and joins the split traces of these row groups only once, so requests with different filters can
+ * share one reader. Not thread-safe.
  */
 public final class FactReader {
 

@@ -50,16 +50,16 @@ import java.util.stream.LongStream;
 
 /**
  * The traces that a time range and a filter select, and their counts. The diagnosis also draws its
- * samples from them. They are counted from the facts in the blocks' indexes, without reading spans.
- * Jobs count the traces that lie wholly in one block. Split traces are joined and counted here, or
- * {@linkplain JoinGroups in queriers}. The {@link FactPlan} gives the weight of each block, and
- * {@link #marked} says which counts are estimates.
+ * samples from them. The traces are counted from the facts in the blocks' indexes, without reading
+ * spans. Jobs count the traces that lie wholly in one block. Split traces are joined and counted
+ * here, or {@linkplain JoinGroups in queriers}. The {@link FactPlan} says by which factor each
+ * block's counts are scaled up, and {@link #marked} says which counts are estimates.
  *
  * <p>Counts are computed lazily: the first call that needs one runs jobs, and blocks until they
  * end. The counts of traces, requests and errors may be asked for in any order. Call {@link
- * #warnings} last, since it describes what has been counted. The counts of a request share its
- * memory. If that runs short, those that are computed later merge more of their rare errors or
- * calls into one entry, and mark the affected figures. Not thread-safe.
+ * #warnings} last, since it describes what has been counted. All counts of one API request share a
+ * memory budget. If it runs short, later counts merge more of their rare errors or calls into one
+ * entry, and the affected figures are marked as estimates. Not thread-safe.
  */
 public final class FilteredTraces {
     /** The warning to show when traces were sampled before they were stored. */

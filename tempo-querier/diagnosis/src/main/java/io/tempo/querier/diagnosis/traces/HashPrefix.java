@@ -7,9 +7,9 @@ import io.tempo.querier.plan.ReadBudget;
 import java.util.List;
 
 /**
- * Selects the traces whose ID hash is below some value, which are a uniform sample of any time
- * range. With Kafka they lie in the blocks of a few partitions, so the other blocks need not be
- * read.
+ * Selects the traces whose ID hash is below some value. These traces are a uniform sample of any
+ * time range. With Kafka they lie in the blocks of a few partitions, so the other blocks need not
+ * be read.
  *
  * @param share the selected fraction of all hashes; above 0, and at most 1
  */

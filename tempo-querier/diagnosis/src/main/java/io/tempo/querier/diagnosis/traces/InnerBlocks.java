@@ -18,12 +18,13 @@ import java.util.concurrent.TimeUnit;
 /**
  * Lets the result cache serve a diagnosis whose time range has moved, as after a refresh of the
  * page. The cache's key includes the query, and so its time range. But the result for a block that
- * lies wholly inside the range does not depend on that range, so this class gives such a block a
- * query for all times. Only the blocks at the edges are then read again.
+ * lies wholly inside the range does not depend on that range, so this class removes the time range
+ * from the query for such a block. Only the blocks at the edges are then read again.
  *
- * <p>This applies to listing orphans, reading fragments, and counting errors. The cache still
- * misses if a result exceeds an eighth of the cache's size, or if the orphans have changed. That is
- * because the queries for fragments and errors contain a Bloom filter of the orphans.
+ * <p>This applies to the queries that list orphans (spans whose parent is not in their block), read
+ * fragments of split traces, and count errors. A result is not cached if it exceeds an eighth of
+ * the cache's size. The cache also misses if the orphans have changed, because the queries for
+ * fragments and errors contain a Bloom filter of the orphans.
  */
 final class InnerBlocks {
     /** Steps are numbered by an int, so they begin at a multiple of this, about half a year. */

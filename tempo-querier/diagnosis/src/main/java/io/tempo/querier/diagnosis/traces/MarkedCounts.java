@@ -15,10 +15,11 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Gives the counts of a {@link FilteredTraces} to reports, and marks those that are estimates. This
- * is the one place that decides so; a report only asks {@link Count#isEstimate}. Sampling,
- * duplicate spans, guessed outcomes of split traces, and rare errors that were counted together
- * each affect different counts. Not thread-safe.
+ * Gives the counts of a {@link FilteredTraces} to reports, and marks those that are estimates. No
+ * other class makes this decision; a report only calls {@link Count#isEstimate}. A count can be
+ * inexact for four reasons, each of which affects different counts: traces were sampled, spans were
+ * duplicated, the outcomes of split traces were guessed, or rare errors were merged. Not
+ * thread-safe.
  */
 public final class MarkedCounts {
     private final FilteredTraces filteredTraces;

@@ -29,7 +29,7 @@ import java.util.stream.IntStream;
 
 /**
  * Lists the orphans in the sources of a {@link FactPlan}. An orphan is a span whose parent is not
- * in the same source, so its trace may be split. Immutable, and equal only to itself.
+ * in the same source, so its trace may be split. Immutable. Instances are compared by identity.
  */
 final class OrphanListing implements Cacheable {
 

@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * Shortens the full names of services for a report. A service gets the same short name whichever
- * traces the report covers.
+ * Shortens the full names of services for a report. A service gets the same short name in every
+ * report, regardless of which traces the report covers.
  */
 public final class ServiceNames {
     private ServiceNames() {}

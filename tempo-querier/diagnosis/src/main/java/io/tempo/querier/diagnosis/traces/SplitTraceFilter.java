@@ -18,8 +18,8 @@ import java.util.Set;
  * Decides which of the traces that are stored in several blocks pass a filter. Most filters select
  * a trace if they match its spans in any one block. A filter that relates spans, such as {@code {a}
  * >> {b}}, may match only across blocks. For such a filter, the matches of {@code {a}} and {@code
- * {b}} in single blocks only give candidates. Up to {@link DiagnosisSession#maxTested} of these are
- * read whole and tested. Not thread-safe.
+ * {b}} in single blocks show only which traces might pass. Up to {@link DiagnosisSession#maxTested}
+ * of these traces are read whole and tested. Not thread-safe.
  */
 final class SplitTraceFilter {
 

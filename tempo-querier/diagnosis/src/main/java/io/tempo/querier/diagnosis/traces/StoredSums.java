@@ -30,10 +30,10 @@ import java.util.function.Consumer;
 
 /**
  * Adds up the counts and route series that indexes have precomputed for all traces. A day file has
- * the sums of many blocks, and is used as long as all these blocks are live. Every other block gets
- * a job, which returns the counts of the whole block, in the same time steps as a day file. That
- * result does not depend on the queried range, so the result cache can serve any range. A split
- * trace counts once in each of its blocks. Not thread-safe.
+ * the sums of many blocks, and is used as long as none of these blocks has been compacted or
+ * expired. Every other block gets a job, which returns the counts of the whole block, in the same
+ * time steps as a day file. That result does not depend on the queried range, so the result cache
+ * can serve any range. A split trace counts once in each of its blocks. Not thread-safe.
  */
 final class StoredSums {
     private static final ReadWindow ALL_TIMES = ReadWindow.of(0, CountSpec.MAX_SECOND);

@@ -28,17 +28,18 @@ import java.util.stream.IntStream;
 
 /**
  * Finds the outcome and the errors of a trace that is stored in several blocks. Each block's index
- * has an analysis of the spans in that block, which are called a <em>fragment</em> of the trace.
+ * has an analysis of the trace's <em>fragment</em>, which is the part of the trace in that block.
  * This class combines these analyses.
  *
  * <p>For example, one fragment has a failed client span, and another has the failed server span
  * that answered it. Each fragment by itself reports an error that began in its span. The join finds
  * that the client only passed on the server's error, and keeps only the server's.
  *
- * <p>An index lacks most texts and times, so only plain cases are decided as {@code Cause} would
- * decide them from the full spans. In other cases, such as a time-out whose callee was still
- * running, the join guesses and marks its result as not sure. A result is sure only if each call
- * between two fragments is a plain case, and {@link #isPlain} holds for the whole trace.
+ * <p>An index lacks most texts and times, so the join can reproduce the result of {@code Cause},
+ * which sees the full spans, only in simple cases. In other cases, such as a time-out whose callee
+ * was still running, the join guesses and marks its result as not sure. A result is sure only if
+ * each call between two fragments is such a simple case, and {@link #isPlain} holds for the whole
+ * trace.
  */
 final class ErrorJoin {
     /**

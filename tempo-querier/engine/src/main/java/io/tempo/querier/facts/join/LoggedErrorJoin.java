@@ -14,8 +14,8 @@ import java.util.List;
 /**
  * Adds an exception from a log record to the errors of its trace, when the span in which it was
  * logged is stored in another block. The exception may explain that span's failure, or may have
- * been handled. This class guesses from the blocks' indexes. The guess is used only when there are
- * too many such traces to read their spans.
+ * been handled. This class guesses which is the case, using only the blocks' indexes. The guess is
+ * used only when there are too many such traces to read their spans.
  */
 final class LoggedErrorJoin {
 

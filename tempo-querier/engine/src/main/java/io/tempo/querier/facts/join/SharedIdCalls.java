@@ -11,7 +11,8 @@ import java.util.Set;
  * Corrects the calls of split traces in Zipkin's model, where a server span has the id and the
  * parent id of its client span. If A calls B and B calls C, the parent id of C's span is also the
  * id of A's client span. In a block without B's spans, C's span therefore seems to be a child of
- * A's, and a false call from A to C is counted. It takes all spans of the trace to detect this.
+ * A's, and a false call from A to C is counted. This mistake can be detected only from all spans of
+ * the trace.
  */
 public final class SharedIdCalls {
 

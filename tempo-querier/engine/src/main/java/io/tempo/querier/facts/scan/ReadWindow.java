@@ -12,7 +12,7 @@ import java.util.function.IntPredicate;
  * @param marginSeconds how far before and after the range to look for further spans of its traces
  * @param share the share of each block's traces to read; less than 1 if the range is too large to
  *     read completely
- * @param onlyErrors whether to read a trace only in the row groups in which it has errors
+ * @param onlyErrors whether to read only the fragments of traces that contain errors
  */
 public record ReadWindow(
         long startSecond, long endSecond, long marginSeconds, double share, boolean onlyErrors) {

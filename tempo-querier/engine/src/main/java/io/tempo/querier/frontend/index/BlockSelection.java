@@ -18,9 +18,9 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Tracks which row groups of a query's blocks still have to be scanned. At first these are all. The
- * results of index jobs remove the row groups that cannot match, or that an index has answered for.
- * For the query's thread.
+ * Tracks which row groups of a query's blocks still have to be scanned. Initially, every row group
+ * has to be scanned. A row group is removed when an index job shows that it cannot match, or
+ * computes its result from the index. Only the thread that runs the query may use this class.
  */
 public final class BlockSelection {
 

@@ -44,7 +44,8 @@ import java.util.function.Supplier;
 
 /**
  * Runs rounds of index jobs to find the blocks that a query need not scan. Each round covers only
- * the blocks that the rounds before have left. For the query's thread.
+ * the blocks that earlier rounds have not ruled out. Only the thread that runs the query may use
+ * this class.
  */
 public final class BlockSelector {
 

@@ -27,9 +27,10 @@ import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 
 /**
- * Runs the index jobs that add up the diagnosis's precomputed sums in day files. A sum is used only
- * if all its blocks are among the query's blocks, so data that retention or a redaction has removed
- * never counts. For the query's thread.
+ * Runs the index jobs that add up precomputed counts for the diagnosis. These counts are in day
+ * files, the merged indexes of a day's blocks, and each is a sum over several blocks. A sum is used
+ * only if all its blocks are among the query's blocks, so data that retention or a redaction has
+ * removed never counts. Only the thread that runs the query may use this class.
  */
 public final class DayFileSums {
 

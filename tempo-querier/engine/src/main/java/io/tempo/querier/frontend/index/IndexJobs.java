@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.LongToIntFunction;
 
-/** Runs the index jobs of one query. For the query's thread. */
+/** Runs the index jobs of one query. Only the thread that runs the query may use this class. */
 public interface IndexJobs {
 
     /**

@@ -5,12 +5,13 @@ import java.util.Map;
 /**
  * Counts how indexes helped with the stored blocks in a query's time range, for {@code explain}.
  *
- * @param dayFiles day files that were asked
- * @param blockIndexes indexes of single blocks that were asked
- * @param answered blocks that needed no job, by the part of the index that answered for them
- * @param excluded blocks that cannot have anything for the query
- * @param excludedRowGroups row groups that were left out of blocks that were scanned
- * @param scanned blocks that got jobs, by the reason
+ * @param dayFiles the number of day files (merged indexes) that were read
+ * @param blockIndexes the number of single blocks' indexes that were read
+ * @param answered for each part of the index, the number of blocks whose result it supplied without
+ *     a scan
+ * @param excluded the number of blocks that cannot match the query
+ * @param excludedRowGroups the number of row groups that were skipped within the scanned blocks
+ * @param scanned for each reason for a scan, the number of blocks that were scanned
  */
 public record IndexUse(
         int dayFiles,

@@ -16,9 +16,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Collects the fragments of split traces that have failed a test during the scans of a search, and
- * removes the traces that cannot match from the jobs that join them. {@code FragmentTests} runs the
- * tests in the queriers, and describes the gain. For the query's thread.
+ * Avoids joining split traces that cannot match a search. While queriers scan, they test each
+ * fragment of a split trace against parts of the query ({@code FragmentTests}). This class collects
+ * the fragments that failed. If all fragments of a trace failed the same test, the trace is removed
+ * from the jobs that join split traces. Only the thread that runs the query may use this class.
  */
 public final class FailingFragments {
     private final Map<Key, Failing> known = new HashMap<>();

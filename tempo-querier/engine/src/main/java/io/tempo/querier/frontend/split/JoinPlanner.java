@@ -25,9 +25,10 @@ import java.util.function.BiFunction;
 
 /**
  * Plans the jobs that join split traces and evaluate the query on them. A job covers a range of
- * trace IDs in sources that are close in time, so it reads each page once for all its traces.
- * Fragments further apart than {@link FragmentSource#REACH} are never joined by the same job.
- * Otherwise a trace's start, and so its rank, could differ between the pages of a search.
+ * trace IDs in sources that are close in time, so it reads each Parquet page only once for all its
+ * traces. Fragments further apart than {@link FragmentSource#REACH} are never joined by the same
+ * job. Otherwise a trace's start, and so its position in the results, could differ from one page of
+ * results to the next.
  */
 public final class JoinPlanner {
     /**

@@ -14,7 +14,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
 
 /**
- * Keeps the result of a join of split traces for some seconds, so that the requests of a UI page
+ * Keeps the result of a join of split traces for ten seconds, so that the requests of a UI page
  * share it. Thread-safe.
  */
 public final class SharedJoins {

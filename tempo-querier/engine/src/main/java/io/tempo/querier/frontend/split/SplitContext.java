@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * Gives the search for split traces access to the sources and indexes of the running query. Only
+ * Lets the classes that find split traces access the sources and indexes of the running query. Only
  * the query's thread may use it.
  */
 public interface SplitContext {

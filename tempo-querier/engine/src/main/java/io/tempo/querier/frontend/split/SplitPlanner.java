@@ -26,11 +26,16 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Plans the jobs that find the split traces of a query. Only traces with a fragment in a
- * <em>target</em> can match. A target is a source in the query's time range, or one that the
- * indexes do not exclude for one of the query's filters. Each job takes the targets of one or more
- * hours, and compares their trace ids with those of the sources that are close in time. A busy hour
- * has one job for each hash range.
+ * Plans the jobs that find the split traces of a query. The sources in which a matching trace must
+ * have a fragment are called <em>targets</em>. They are either the sources in the query's time
+ * range, or the sources that may match one of the query's filters according to their indexes. Each
+ * job takes the targets of one or more hours, and compares their trace ids with those of the
+ * sources that are close in time. A busy hour has one job for each hash range.
+ *
+ * <p>One span with a wrong clock can stretch a block's time range over years. So a block that
+ * covers more than six hours is compared only with the sources near its start and its end. If its
+ * index shows spans in the query's time range, the block is also compared with the sources in that
+ * range.
  */
 final class SplitPlanner {
     /** A job has the targets of the longest of these periods that is within its limits. */

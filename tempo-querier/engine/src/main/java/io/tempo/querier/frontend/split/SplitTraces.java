@@ -37,13 +37,15 @@ import java.util.stream.Stream;
 
 /**
  * Finds the split traces for a query that needs whole traces, such as {@code {a} >> {b}}. The
- * query's scans leave these traces out, and further jobs join them. They are found newest first, so
- * a search that ends early compares few sources.
+ * query's scans leave these traces out, and further jobs join them. The newest split traces are
+ * found first, so a search that ends early compares few sources.
  *
- * <p>They are found in rounds. Each round covers as many hours and hash ranges as fit in half of
- * the memory for trace ids. After a round, the caller runs its joins and the scans that are
- * {@linkplain #byKnown ready}, and calls {@link #release} to drop their ids. So the memory does not
- * grow with the time range or the traffic. For the query's thread.
+ * <p>A busy hour can have more split traces than fit in memory, so they are found in rounds. Each
+ * round covers as many hours and hash ranges as fit in half of the memory that is reserved for
+ * trace ids. After a round, the caller joins the traces that were found, and runs the scans
+ * {@linkplain #byKnown whose split traces are now known}. It then calls {@link #release} to drop
+ * the ids of these traces. So the memory does not grow with the time range or the traffic. Only the
+ * thread that runs the query may use this class.
  */
 public final class SplitTraces {
 

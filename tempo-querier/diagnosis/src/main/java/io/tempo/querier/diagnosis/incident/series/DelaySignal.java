@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Tells slow requests from normal ones, so that {@code ChangePointSearch} can find slowdowns. It
+ * Classifies requests as slow or normal, so that {@code ChangePointSearch} can find slowdowns. It
  * looks at one measure of a request, such as its time in one database or its number of calls. The
  * request is slow ("bad") if that measure is at least a given multiple of the median for its route
  * in the hour before.

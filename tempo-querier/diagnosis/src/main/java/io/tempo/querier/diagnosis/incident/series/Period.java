@@ -5,7 +5,8 @@ package io.tempo.querier.diagnosis.incident.series;
  *
  * @param to the step after the last one
  * @param isOver whether later requests show that the anomaly has ended
- * @param slack by how many fine steps the start and the end may be off, because requests are rare
+ * @param slack the uncertainty of the start and the end, in time steps of the finest size. It
+ *     arises if requests are too rare to show the exact times
  */
 public record Period(TimeGrid grid, int from, int to, boolean isOver, int slack) {
 

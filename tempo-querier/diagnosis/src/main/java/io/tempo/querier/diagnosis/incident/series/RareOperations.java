@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the GraphQL operations that have too few requests for a latency baseline of their own. They
- * are timed together as the route that serves them, such as {@code POST /graphql}. Otherwise a
- * slowdown of a server with many such operations would be missed. Immutable.
+ * Finds the GraphQL operations that have too few requests for a latency baseline of their own.
+ * Their durations are pooled under the HTTP route that serves them, such as {@code POST /graphql}.
+ * Otherwise a slowdown of a server with many such operations would be missed. Immutable.
  */
 final class RareOperations {
 

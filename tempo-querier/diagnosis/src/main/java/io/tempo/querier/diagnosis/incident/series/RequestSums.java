@@ -8,8 +8,8 @@ package io.tempo.querier.diagnosis.incident.series;
  * @param stored the number of these requests that are stored
  * @param calls how often the requests called the database or other dependency, scaled up like
  *     {@code requests}
- * @param millis the time that they spent there, or their whole duration if the series is about
- *     whole requests; scaled up like {@code requests}
+ * @param millis the time that the requests spent in that dependency, scaled up like {@code
+ *     requests}. If the series measures whole requests, it is their total duration
  */
 public record RequestSums(double requests, double stored, double calls, double millis) {
 

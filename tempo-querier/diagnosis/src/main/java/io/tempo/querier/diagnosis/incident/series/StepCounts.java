@@ -3,8 +3,9 @@ package io.tempo.querier.diagnosis.incident.series;
 import java.util.BitSet;
 
 /**
- * Caches the requests of single time steps. The hour before each candidate period is examined step
- * by step, and these hours overlap. Not thread-safe.
+ * Caches the request counts of single time steps. The search for anomalies reads the hour before
+ * each possible anomaly, and these hours overlap, so it needs the same steps many times. Not
+ * thread-safe.
  */
 public final class StepCounts {
 

@@ -16,9 +16,15 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Finds the routes that are streams, and the errors with which these end regularly. A single span
- * cannot tell a stream from a call that hangs until its deadline, so a route is a stream only if
- * its earliest requests have a long {@link Lifetime}. Immutable.
+ * Finds the routes that are streams, such as streaming RPCs or WebSockets, so that their long
+ * durations and normal ends are not reported as incidents. In a single span, a stream looks the
+ * same as a call that hangs until its deadline. So a route counts as a stream only if most of its
+ * earliest requests stayed open for a long time ({@link Lifetime}).
+ *
+ * <p>Many streams normally end with an error, which is then called a <em>regular end</em> and is
+ * ignored. An error is a regular end if it ended a third of the stream's first requests. A deadline
+ * or cancellation is a regular end too, unless the route used to succeed and at least ten calls in
+ * a row then time out. Immutable.
  */
 final class Streams {
 

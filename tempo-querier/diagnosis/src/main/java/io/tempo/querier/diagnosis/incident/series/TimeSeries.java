@@ -2,8 +2,8 @@ package io.tempo.querier.diagnosis.incident.series;
 
 /**
  * Counts of requests by time step and duration bucket, added up from stored time series and kept as
- * prefix sums. So the requests of any range of steps, at or above any bucket, are found in constant
- * time. Immutable.
+ * prefix sums. So it takes constant time to count the requests that exceed a given duration in any
+ * range of steps. Immutable.
  */
 public final class TimeSeries {
 

@@ -1,2 +1,5 @@
-/** The time series of routes in which incidents are searched, and the signals derived from them. */
+/**
+ * The time series of routes that are searched for incidents, and the classes that classify their
+ * requests as normal, failed or slow.
+ */
 package io.tempo.querier.diagnosis.incident.series;
