@@ -294,7 +294,8 @@ final class Model implements AutoCloseable {
         redactions.follow();
         List<Client> apis = deployment.queryApis();
         Client api = apis.size() == 1 ? apis.getFirst() : pick(apis);
-        return new QueryChecks(this, api, tenant, isAtRest).list();
+        Queries queries = new Queries(api.asTenant(tenant), now());
+        return new QueryChecks(this, queries, VisibleSpans.scan(this, queries, tenant, isAtRest));
     }
 
     /** Lets all work end, and then checks everything without any tolerance. */

@@ -195,7 +195,7 @@ final class Senders {
         boolean isInTime = polled.plusSeconds(10).isAfter(model.now());
         if (isInTime
                 && response.partial().isEmpty()
-                && !QueryChecks.ids(response).containsAll(expected)) {
+                && !Queries.ids(response).containsAll(expected)) {
             throw new AssertionError("follow: expected %s in %s".formatted(expected, response));
         }
     }

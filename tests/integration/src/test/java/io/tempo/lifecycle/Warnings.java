@@ -7,9 +7,10 @@ import io.tempo.simulation.Client.Response;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -30,13 +31,22 @@ record Warnings(List<String> texts) {
     /** A span is in a block, and that block in all block lists, within this time. */
     private static final Duration RECENT = Duration.ofMinutes(25);
 
-    static Warnings of(Response response) {
-        List<String> texts = new ArrayList<>(List.of(response.partial()));
-        JsonNode body = response.json();
-        texts.add(body.path("message").asText());
-        body.path("warnings").forEach(warning -> texts.add(warning.asText()));
-        texts.removeIf(String::isEmpty);
-        return new Warnings(texts);
+    static Warnings of(List<Response> responses) {
+        Set<String> texts = new LinkedHashSet<>();
+        for (Response response : responses) {
+            JsonNode body = response.json();
+            texts.add(response.partial());
+            texts.add(body.path("message").asText());
+            body.path("warnings").forEach(warning -> texts.add(warning.asText()));
+        }
+        texts.remove("");
+        return new Warnings(List.copyOf(texts));
+    }
+
+    /** Whether a query has allowed a sample of the blocks, and the response says that it is one. */
+    static boolean isSample(Response response) {
+        return response.request().contains("scan_traces")
+                && of(List.of(response)).mention(OF_SAMPLE);
     }
 
     boolean isEmpty() {
