@@ -38,7 +38,10 @@ class ArchitectureTest {
             Pattern.compile(
                     "java\\.lang\\.Thread\\.(<init>|of(Platform|Virtual)|startVirtualThread)|java\\.util\\.Timer\\.<init>"
                             + "|java\\.util\\.concurrent\\.(Executors\\.new|\\w*ThreadPoolExecutor\\.<init>|ForkJoinPool\\."
-                            + "|CompletableFuture\\.((run|supply)Async|delayedExecutor))");
+                            + "|CompletableFuture\\.((run|supply)Async|delayedExecutor))"
+                            // These run on the common pool.
+                            + "|java\\.util\\.concurrent\\.Complet\\w+\\.\\w+Async\\((?!.*Executor)"
+                            + "|java\\.util\\.[\\w.]+\\.parallel(Stream)?\\(");
 
     /** Components know core and themselves, core knows none of them, only the app knows all. */
     @Test

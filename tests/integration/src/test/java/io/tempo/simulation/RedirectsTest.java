@@ -13,11 +13,14 @@ import org.junit.jupiter.api.Test;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** A change of the product must not end a redirect unnoticed. */
 class RedirectsTest {
 
     private static final String SLEEPER = "io.tempo.simulation.RedirectsTest";
+    private static final Pattern TEST_CLASS =
+            Pattern.compile("(/test|/test-classes|-tests\\.jar!)/io/tempo/");
 
     @Test
     void everyRedirectMatchesACallOfTheProduct() throws Exception {
@@ -41,12 +44,8 @@ class RedirectsTest {
     private static List<String> productClasses() throws IOException {
         return ClassPath.from(ClassLoader.getSystemClassLoader()).getAllClasses().stream()
                 .filter(type -> type.getName().startsWith("io.tempo."))
-                .filter(
-                        type ->
-                                !type.url()
-                                        .toString()
-                                        .matches(
-                                                ".*(/test-classes/|/jt/test/|-tests.jar|/benchmarks).*"))
+                .filter(type -> !type.getName().startsWith("io.tempo.benchmarks."))
+                .filter(type -> !TEST_CLASS.matcher(type.url().toString()).find())
                 .map(ClassPath.ClassInfo::getName)
                 .toList();
     }
