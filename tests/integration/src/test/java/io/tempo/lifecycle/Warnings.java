@@ -22,6 +22,7 @@ import java.util.regex.Pattern;
 record Warnings(List<String> texts) {
 
     private static final Pattern OF_DUPLICATES = Pattern.compile("Tempo 2");
+    private static final Pattern OF_RETRIES = Pattern.compile("of this time were sent twice");
     private static final Pattern OF_SAMPLE = Pattern.compile("Values are estimated from");
     private static final Pattern OF_BLOCK = Pattern.compile("block [0-9a-f-]{36}");
     private static final Pattern OF_RECENT_SPANS =
@@ -47,6 +48,11 @@ record Warnings(List<String> texts) {
     static boolean isSample(Response response) {
         return response.request().contains("scan_traces")
                 && of(List.of(response)).mention(OF_SAMPLE);
+    }
+
+    /** These warnings, except the one that says that a retry may count twice. */
+    Warnings withoutRetries() {
+        return new Warnings(texts.stream().filter(OF_RETRIES.asPredicate().negate()).toList());
     }
 
     boolean isEmpty() {
@@ -78,10 +84,15 @@ record Warnings(List<String> texts) {
                         .map(time -> Instant.parse(time.group(1)))
                         .reduce(model.now(), Comparators::min)
                         .minus(RECENT);
-        return span ->
-                !isInLiveBlock.test(span)
-                        || (ofRecentSpans && span.latestArrival.isAfter(listed))
-                        || StorageChecks.blocks(holders, span).stream().anyMatch(this::nameBlock);
+        return span -> {
+            List<String> blocks = StorageChecks.blocks(holders, span);
+            if (ofRecentSpans && (blocks.isEmpty() || span.latestArrival.isAfter(listed))) {
+                return true;
+            }
+            // A warning may name only the first of several missing blocks.
+            return !blocks.isEmpty()
+                    && (!isInLiveBlock.test(span) || blocks.stream().anyMatch(this::nameBlock));
+        };
     }
 
     private boolean nameBlock(String folder) {
