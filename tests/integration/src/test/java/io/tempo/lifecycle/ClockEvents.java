@@ -112,10 +112,6 @@ final class ClockEvents {
         }
     }
 
-    boolean areRight() {
-        return wrong.isEmpty();
-    }
-
     boolean wasJustSetBack() {
         return lastSetBack.isAfter(model.now().minus(Duration.ofMinutes(30)));
     }

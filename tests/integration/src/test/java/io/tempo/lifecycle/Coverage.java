@@ -24,6 +24,11 @@ final class Coverage {
         happened.add(event);
     }
 
+    void addAll(Coverage other) {
+        reached.addAll(other.reached);
+        happened.addAll(other.happened);
+    }
+
     /** The events that have had an effect, unlike a retry without a request to repeat. */
     Set<Event> happened() {
         return happened;

@@ -26,6 +26,7 @@ import static io.tempo.lifecycle.Mechanism.RESTART_WITH_BACKLOG;
 import static io.tempo.lifecycle.Mechanism.RESTORED_BLOCKS;
 import static io.tempo.lifecycle.Mechanism.RETRY_AFTER_REDACTION;
 import static io.tempo.lifecycle.Mechanism.RETRY_AFTER_RESTART;
+import static io.tempo.lifecycle.Mechanism.RETRY_OF_REDACTED_SPANS;
 import static io.tempo.lifecycle.Mechanism.SAMPLED_CHARTS;
 import static io.tempo.lifecycle.Mechanism.SPAN_AT_END_OF_RANGE;
 import static io.tempo.lifecycle.Mechanism.STORE_MISSED;
@@ -78,10 +79,10 @@ class LifecycleModelTest {
 
     private final ScenarioRunner runner = new ScenarioRunner();
 
-    /** Checks a scenario, which is harmless unless it reaches these mechanisms. */
+    /** Runs a scenario. It must reach these mechanisms, without which it would test nothing. */
     private void check(String scenario, Mechanism... mechanisms) throws IOException {
-        runner.check(Scenario.parse(scenario));
-        assertThat(runner.coverage.reached()).containsAll(List.of(mechanisms));
+        Outcome outcome = runner.check(Scenario.parse(scenario));
+        assertThat(outcome.coverage().reached()).as(scenario).containsAll(List.of(mechanisms));
     }
 
     // ---- all events ----
@@ -100,6 +101,7 @@ class LifecycleModelTest {
                 VALUES_IN_DAY_FILES,
                 FINISHED_REDACTIONS,
                 COUNTED_ERRORS,
+                RETRY_OF_REDACTED_SPANS,
                 RESTORED_BLOCKS);
         check("MONOLITHIC,1,PUSH_EVEN_TRAFFIC:1", SAMPLED_CHARTS);
         check("MONOLITHIC,3,PASS_SIX_WEEKS");
@@ -109,7 +111,7 @@ class LifecycleModelTest {
                 STORE_MISSED,
                 LOG_FOLDER_RECREATED);
         check(
-                "REPLICAS,3,ADD_OR_REMOVE_REPLICA,FAIL_REPLICA,PUSH,KILL,RETRY,CHECK_AT_REST",
+                "REPLICAS,3,PUSH:1,PASS_HOURS,ADD_OR_REMOVE_REPLICA,FAIL_REPLICA,PUSH,KILL,RETRY,CHECK_AT_REST",
                 PARTIAL_RESULTS);
         check(
                 "BUCKET_LOG,3,STALL_BUCKET:2,PAUSE_REPLICA,CUT_OFF_REPLICA,KILL,CHECK_AT_REST",
@@ -192,6 +194,10 @@ class LifecycleModelTest {
     @Test
     void spansExpireNeitherEarlyNorLate() throws IOException {
         check("MONOLITHIC,2,PUSH:1,PASS_NEXT_EXPIRY,CHECK_AT_REST", DROPPED_TRACES);
+        // With these seeds retention runs every minute, so the deadlines are at their closest.
+        check("MONOLITHIC,4,PUSH:1,PASS_NEXT_EXPIRY");
+        // The rules of a new policy may wait for a day.
+        check("MONOLITHIC,4096,PASS_DAYS:1,PUSH:1,PASS_NEXT_EXPIRY,CHECK_AT_REST", DROPPED_TRACES);
     }
 
     @Test
@@ -209,7 +215,7 @@ class LifecycleModelTest {
     @Test
     void changedRuleAppliesToRewrittenBlocks() throws IOException {
         check(
-                "MONOLITHIC,2,PUSH_BURST,PASS_DAYS:1,CHANGE_QUERY_OF_RULE,PASS_DAYS:1," + "QUERY:1",
+                "MONOLITHIC,2,PUSH_BURST,PASS_DAYS:1,CHANGE_QUERY_OF_RULE,PASS_DAYS:1,QUERY:1",
                 DROPPED_TRACES,
                 DELAYED_DELETION);
     }
@@ -302,7 +308,7 @@ class LifecycleModelTest {
     @FullSuite
     void redactionFindsServiceThatOnlyLogs() throws IOException {
         check(
-                "MONOLITHIC,1,PUSH_BURST,PASS_HOURS,REDACT_LOGGING_SERVICE:1," + "AWAIT_REDACTIONS",
+                "MONOLITHIC,1,PUSH_BURST,PASS_HOURS,REDACT_LOGGING_SERVICE:1,AWAIT_REDACTIONS",
                 REDACTED_LOG_RECORDS,
                 FINISHED_REDACTIONS);
     }

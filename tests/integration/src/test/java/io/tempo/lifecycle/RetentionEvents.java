@@ -54,9 +54,13 @@ final class RetentionEvents {
                 Duration.between(model.now(), next.get()).minus(Model.LONG_TICK.multipliedBy(2));
         model.pass(Comparators.max(far, Duration.ZERO));
         Instant end = next.get().plus(Oracle.WINDOW).plus(Duration.ofHours(2));
+        // Retention is the same in all modes, and queries are cheapest with one process.
+        boolean checksEachStep = model.deployment.processes().size() == 1;
         while (model.now().isBefore(end)) {
             model.tick(STEP);
-            if (Duration.between(next.get(), model.now()).abs().compareTo(STEP) < 0) {
+            Duration sinceExpiry = Duration.between(next.get(), model.now());
+            if (sinceExpiry.abs().compareTo(STEP) < 0
+                    || (checksEachStep && sinceExpiry.compareTo(Oracle.WINDOW) > 0)) {
                 model.query(tenant, false);
             }
         }

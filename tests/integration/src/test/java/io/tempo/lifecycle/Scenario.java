@@ -39,6 +39,7 @@ record Scenario(Mode mode, long seed, List<Step> steps) {
             Optional<Throwable> failure,
             int steps,
             Duration simulated,
+            Coverage coverage,
             List<String> log,
             List<String> bucket) {
 
@@ -49,7 +50,7 @@ record Scenario(Mode mode, long seed, List<Step> steps) {
         }
     }
 
-    /** Each scenario leaves out a third of the kinds of events, so that the others meet oftener. */
+    /** A scenario leaves out a third of the kinds of events, so the others meet more often. */
     static Scenario generate(Mode mode, long seed) {
         Random random = new Random(new Random(seed).nextLong());
         List<Event> urn = new ArrayList<>(List.of(Event.PUSH, Event.QUERY));
@@ -103,7 +104,8 @@ record Scenario(Mode mode, long seed, List<Step> steps) {
                 .collect(joining(","));
     }
 
-    Outcome run(Coverage coverage) {
+    Outcome run() {
+        Coverage coverage = new Coverage();
         try (Model model = new Model(mode, seed, coverage)) {
             Instant start = model.now();
             Optional<Throwable> failure = Optional.empty();
@@ -128,6 +130,7 @@ record Scenario(Mode mode, long seed, List<Step> steps) {
                     failure,
                     begun,
                     Duration.between(start, model.now()),
+                    coverage,
                     model.simulation.log(),
                     describeBucket(model));
         } catch (IOException e) {
@@ -163,7 +166,7 @@ record Scenario(Mode mode, long seed, List<Step> steps) {
                 int from = Math.max(0, end - length);
                 List<Step> fewer = new ArrayList<>(kept);
                 fewer.subList(from, end).clear();
-                Outcome outcome = new Scenario(mode, seed, fewer).run(new Coverage());
+                Outcome outcome = new Scenario(mode, seed, fewer).run();
                 if (outcome.failedCheck().equals(failed.failedCheck())) {
                     kept = fewer.subList(0, outcome.steps);
                 }

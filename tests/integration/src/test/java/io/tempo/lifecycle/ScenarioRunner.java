@@ -18,13 +18,14 @@ final class ScenarioRunner {
     final Coverage coverage = new Coverage();
 
     Outcome check(Scenario scenario) throws IOException {
-        Outcome outcome = scenario.run(coverage);
+        Outcome outcome = scenario.run();
+        coverage.addAll(outcome.coverage());
         if (outcome.failure().isEmpty()) {
             return outcome;
         }
         boolean shortens = !"false".equals(System.getProperty("model.shorten"));
         Scenario shorter = scenario.shorten(outcome, shortens ? RUNS_TO_SHORTEN : 0);
-        Outcome again = shortens ? shorter.run(new Coverage()) : outcome;
+        Outcome again = shortens ? shorter.run() : outcome;
         Outcome shown = again.failure().isPresent() ? again : outcome;
         Throwable failure = shown.failure().orElseThrow();
         Path report =
