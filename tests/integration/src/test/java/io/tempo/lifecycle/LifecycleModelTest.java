@@ -102,7 +102,6 @@ class LifecycleModelTest {
                 VALUES_IN_DAY_FILES,
                 FINISHED_REDACTIONS,
                 COUNTED_ERRORS,
-                RETRY_OF_REDACTED_SPANS,
                 RESTORED_BLOCKS);
         check("MONOLITHIC,1,PUSH_EVEN_TRAFFIC:1", SAMPLED_CHARTS);
         check("MONOLITHIC,3,PASS_SIX_WEEKS");
@@ -196,7 +195,7 @@ class LifecycleModelTest {
     void spansExpireNeitherEarlyNorLate() throws IOException {
         check("MONOLITHIC,2,PUSH:1,PASS_NEXT_EXPIRY,CHECK_AT_REST", DROPPED_TRACES);
         // With these seeds retention runs every minute, so the deadlines are at their closest.
-        check("MONOLITHIC,4,PUSH:1,PASS_NEXT_EXPIRY");
+        check("MONOLITHIC,4,PUSH_BURST,PASS_NEXT_EXPIRY");
         // The rules of a new policy may wait for a day.
         check("MONOLITHIC,4096,PASS_DAYS:1,PUSH:1,PASS_NEXT_EXPIRY,CHECK_AT_REST", DROPPED_TRACES);
     }
@@ -204,6 +203,14 @@ class LifecycleModelTest {
     @Test
     void retryAfterKillCountsOnce() throws IOException {
         check("MONOLITHIC,1,PUSH:1,KILL,RETRY:1,QUERY:1", RETRY_AFTER_RESTART);
+    }
+
+    @Test
+    void retryOfRedactedRequestRestoresNoSpans() throws IOException {
+        check(
+                "MONOLITHIC,4096,PUSH:1,REDACT_BY_ID:1,AWAIT_REDACTIONS,RETRY:1,QUERY:1",
+                RETRY_OF_REDACTED_SPANS,
+                FINISHED_REDACTIONS);
     }
 
     @Test
