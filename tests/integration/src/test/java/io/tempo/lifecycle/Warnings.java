@@ -7,9 +7,10 @@ import io.tempo.simulation.Client.Response;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -21,6 +22,7 @@ import java.util.regex.Pattern;
 record Warnings(List<String> texts) {
 
     private static final Pattern OF_DUPLICATES = Pattern.compile("Tempo 2|were sent twice");
+    private static final Pattern OF_RETRIES = Pattern.compile("of this time were sent twice");
     private static final Pattern OF_SAMPLE = Pattern.compile("Values are estimated from");
     private static final Pattern OF_BLOCK = Pattern.compile("block [0-9a-f-]{36}");
     private static final Pattern OF_RECENT_SPANS =
@@ -30,13 +32,27 @@ record Warnings(List<String> texts) {
     /** A span is in a block, and that block in all block lists, within this time. */
     private static final Duration RECENT = Duration.ofMinutes(25);
 
-    static Warnings of(Response response) {
-        List<String> texts = new ArrayList<>(List.of(response.partial()));
-        JsonNode body = response.json();
-        texts.add(body.path("message").asText());
-        body.path("warnings").forEach(warning -> texts.add(warning.asText()));
-        texts.removeIf(String::isEmpty);
-        return new Warnings(texts);
+    static Warnings of(List<Response> responses) {
+        Set<String> texts = new LinkedHashSet<>();
+        for (Response response : responses) {
+            JsonNode body = response.json();
+            texts.add(response.partial());
+            texts.add(body.path("message").asText());
+            body.path("warnings").forEach(warning -> texts.add(warning.asText()));
+        }
+        texts.remove("");
+        return new Warnings(List.copyOf(texts));
+    }
+
+    /** Whether a query has allowed a sample of the blocks, and the response says that it is one. */
+    static boolean isSample(Response response) {
+        return response.request().contains("scan_traces")
+                && of(List.of(response)).mention(OF_SAMPLE);
+    }
+
+    /** These warnings, except the one that says that a retry may count twice. */
+    Warnings withoutRetries() {
+        return new Warnings(texts.stream().filter(OF_RETRIES.asPredicate().negate()).toList());
     }
 
     boolean isEmpty() {
@@ -68,10 +84,15 @@ record Warnings(List<String> texts) {
                         .map(time -> Instant.parse(time.group(1)))
                         .reduce(model.now(), Comparators::min)
                         .minus(RECENT);
-        return span ->
-                !isInLiveBlock.test(span)
-                        || (ofRecentSpans && span.latestArrival.isAfter(listed))
-                        || StorageChecks.blocks(holders, span).stream().anyMatch(this::nameBlock);
+        return span -> {
+            List<String> blocks = StorageChecks.blocks(holders, span);
+            if (ofRecentSpans && (blocks.isEmpty() || span.latestArrival.isAfter(listed))) {
+                return true;
+            }
+            // A warning may name only the first of several missing blocks.
+            return !blocks.isEmpty()
+                    && (!isInLiveBlock.test(span) || blocks.stream().anyMatch(this::nameBlock));
+        };
     }
 
     private boolean nameBlock(String folder) {
