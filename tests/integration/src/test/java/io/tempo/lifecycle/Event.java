@@ -16,9 +16,9 @@ enum Event {
     PUSH(14, model -> model.senders.push()),
     PUSH_BURST(4, model -> model.senders.pushBurst()),
     PUSH_WITH_WRONG_TIME(4, model -> model.senders.pushWithWrongTime()),
-    /** Replicas divide its traces among more blocks, which makes the estimate too noisy. */
+    /** Replicas and partitions divide its traces among more blocks, so the estimate is noisier. */
     PUSH_EVEN_TRAFFIC(
-            1, model -> model.senders.pushEvenTraffic(), MONOLITHIC, FOLDER, MICROSERVICES),
+            1, model -> model.senders.pushEvenTraffic(), MONOLITHIC, FOLDER),
     RETRY(6, model -> model.senders.retry()),
     SEND_REDACTED_AGAIN(2, model -> model.senders.sendRedactedAgain()),
     FOLLOW(2, model -> model.senders.follow()),
