@@ -17,8 +17,7 @@ enum Event {
     PUSH_BURST(4, model -> model.senders.pushBurst()),
     PUSH_WITH_WRONG_TIME(4, model -> model.senders.pushWithWrongTime()),
     /** Replicas and partitions divide its traces among more blocks, so the estimate is noisier. */
-    PUSH_EVEN_TRAFFIC(
-            1, model -> model.senders.pushEvenTraffic(), MONOLITHIC, FOLDER),
+    PUSH_EVEN_TRAFFIC(1, model -> model.senders.pushEvenTraffic(), MONOLITHIC, FOLDER),
     RETRY(6, model -> model.senders.retry()),
     SEND_REDACTED_AGAIN(2, model -> model.senders.sendRedactedAgain()),
     FOLLOW(2, model -> model.senders.follow()),

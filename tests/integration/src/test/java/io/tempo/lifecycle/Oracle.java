@@ -62,8 +62,8 @@ final class Oracle {
     /** Until this time, a scheduler's clock may be so far ahead that all blocks are marked. */
     private Optional<Instant> allExpiredUntil = Optional.empty();
 
-    /** How far a scheduler's clock is ahead, if that expires too little to delay the deletion. */
-    private Duration schedulerLead = Duration.ZERO;
+    /** By tenant, how far a scheduler's clock is ahead, if the deletion may not be delayed. */
+    private final Map<String, Duration> schedulerLeads = new HashMap<>();
 
     /** Spans that a lasting fault of the bucket may keep from being deleted. */
     Predicate<ModelSpan> undeletable = _ -> false;
@@ -124,16 +124,31 @@ final class Oracle {
     /** Notes that a scheduler's clock is wrong until that time at most. */
     void schedulerClockIsWrong(Duration error, Instant until) {
         delayDeletionFrom(until);
-        if (error.compareTo(Policy.LONGEST) > 0) {
+        boolean expiresAll = error.compareTo(Policy.LONGEST) > 0;
+        if (expiresAll) {
             allExpiredUntil = Optional.of(max(allExpiredUntil.orElse(until), until));
-        } else {
-            schedulerLead = max(schedulerLead, error);
         }
+        // A delay begins only if the jump expires much of a tenant's data at once.
+        for (String tenant : policies.keySet()) {
+            if (error.isPositive() && (!expiresAll || !hasLiveBlock(tenant))) {
+                schedulerLeads.merge(tenant, error, (a, b) -> max(a, b));
+            }
+        }
+    }
+
+    private boolean hasLiveBlock(String tenant) {
+        Instant stored = clock.instant().minus(EARLY);
+        return spans(tenant).stream()
+                .anyMatch(span -> mustBeKept(span) && span.latestArrival.isBefore(stored));
+    }
+
+    private Duration schedulerLead(ModelSpan span) {
+        return schedulerLeads.getOrDefault(span.trace.tenant, Duration.ZERO);
     }
 
     void clocksAreRight() {
         spans().forEach(this::noteExpiry);
-        schedulerLead = Duration.ZERO;
+        schedulerLeads.clear();
         wrongClocks.endAll(clock.instant());
     }
 
@@ -188,7 +203,7 @@ final class Oracle {
         if (span.state == State.UNSENT || span.expirableSince.isPresent()) {
             return;
         }
-        Instant expiry = earliestExpiry(span).minus(schedulerLead);
+        Instant expiry = earliestExpiry(span).minus(schedulerLead(span));
         if (expiry.isBefore(clock.instant())) {
             span.expirableSince = Optional.of(max(expiry, policiesSince));
         }
@@ -202,7 +217,7 @@ final class Oracle {
 
     /** Whether the current policy keeps a span until a time, whatever earlier ones allowed. */
     boolean isKeptUntil(ModelSpan span, Instant time) {
-        return expiry(span, shortestRetention(span)).minus(schedulerLead).isAfter(time);
+        return expiry(span, shortestRetention(span)).minus(schedulerLead(span)).isAfter(time);
     }
 
     /** Whether a {@code block_retention} of this length must have hidden a span by now. */
