@@ -17,8 +17,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Runs the queries for one service map, and collects their warnings. Methods block, and fail in the
- * same ways as the query-frontend's. Not thread-safe.
+ * Runs the queries for one service map, and collects their warnings. Methods block until their
+ * queries end, and throw the exceptions that {@code QueryFrontend} lists. Not thread-safe.
  */
 final class MapSource {
 

@@ -51,9 +51,9 @@ import java.util.stream.LongStream;
 /**
  * The traces that a time range and a filter select, and their counts. The diagnosis also draws its
  * samples from them. The traces are counted from the facts in the blocks' indexes, without reading
- * spans. Jobs count the traces that lie wholly in one block. Split traces are joined and counted
- * here, or {@linkplain JoinGroups in queriers}. The {@link FactPlan} says by which factor each
- * block's counts are scaled up, and {@link #marked} says which counts are estimates.
+ * spans. Jobs count the traces that lie wholly in one block. Split traces are joined and counted in
+ * the query-frontend, or {@linkplain JoinGroups in queriers}. The {@link FactPlan} says by which
+ * factor each block's counts are scaled up, and {@link #marked} says which counts are estimates.
  *
  * <p>Counts are computed lazily: the first call that needs one runs jobs, and blocks until they
  * end. The counts of traces, requests and errors may be asked for in any order. Call {@link

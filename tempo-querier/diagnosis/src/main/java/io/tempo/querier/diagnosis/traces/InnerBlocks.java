@@ -23,8 +23,8 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>This applies to the queries that list orphans (spans whose parent is not in their block), read
  * fragments of split traces, and count errors. A result is not cached if it exceeds an eighth of
- * the cache's size. The cache also misses if the orphans have changed, because the queries for
- * fragments and errors contain a Bloom filter of the orphans.
+ * the cache's size. The queries for fragments and errors contain a Bloom filter of the orphans,
+ * which is thus part of their cache key. So they miss the cache if the orphans have changed.
  */
 final class InnerBlocks {
     /** Steps are numbered by an int, so they begin at a multiple of this, about half a year. */
