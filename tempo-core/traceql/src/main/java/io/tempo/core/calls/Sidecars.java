@@ -9,7 +9,8 @@ import java.util.BitSet;
 /**
  * Takes the sidecars of a service mesh out of the calls between applications, in time linear in the
  * spans. A sidecar's span stays if it is the only record of its application or of a call, or if it
- * failed without passing the call on.
+ * failed without passing the call on. A span that is not known to be inbound or outbound also
+ * stays, unless it has an application's span below it.
  *
  * @param callers for each span its nearest ancestor that stays, or -1; for one that is skipped, its
  *     parent

@@ -41,7 +41,8 @@ import java.util.stream.Stream;
  *       its own name.
  *   <li>Any other span has its {@linkplain MessageNormalizer#ofName masked} name. What has few
  *       values by the semantic conventions, such as a model or a {@linkplain Routes route}, is not
- *       masked.
+ *       masked. The other such values are agents, tools, query summaries, stored procedures, RPC
+ *       methods and templates. The span must have the value as an attribute.
  * </ul>
  *
  * <p>Not thread-safe.
