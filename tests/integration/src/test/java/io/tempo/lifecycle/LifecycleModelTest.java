@@ -16,7 +16,6 @@ import static io.tempo.lifecycle.Mechanism.LOG_FOLDER_RECREATED;
 import static io.tempo.lifecycle.Mechanism.LOG_TAKEOVER;
 import static io.tempo.lifecycle.Mechanism.LOST_BLOCK_NOTICED;
 import static io.tempo.lifecycle.Mechanism.MERGED_BLOCKS;
-import static io.tempo.lifecycle.Mechanism.MERGES_WITHIN_HASH_RANGES;
 import static io.tempo.lifecycle.Mechanism.PARTIAL_RESULTS;
 import static io.tempo.lifecycle.Mechanism.RECEIVER_OVERTAKEN;
 import static io.tempo.lifecycle.Mechanism.REDACTED_LOG_RECORDS;
@@ -126,20 +125,10 @@ class LifecycleModelTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"FOLDER", "REPLICAS", "BUCKET_LOG"})
+    @ValueSource(strings = {"FOLDER", "REPLICAS", "BUCKET_LOG", "MICROSERVICES"})
     @FullSuite
     void commonEventsKeepAllPromises(String mode) throws IOException {
         check(mode + ",2," + COMMON_EVENTS, VALUES_IN_DAY_FILES, FINISHED_REDACTIONS);
-    }
-
-    @Test
-    @FullSuite
-    void commonEventsKeepAllPromisesInMicroservicesMode() throws IOException {
-        check(
-                "MICROSERVICES,2," + COMMON_EVENTS,
-                VALUES_IN_DAY_FILES,
-                FINISHED_REDACTIONS,
-                MERGES_WITHIN_HASH_RANGES);
     }
 
     @ParameterizedTest

@@ -235,6 +235,10 @@ final class Senders {
     void whileOwnersStall(Runnable fault) {
         ownersMayStall = model.deployment.mode().hasReplicas();
         stalls++;
+        if (ownersMayStall) {
+            // The Kafka receiver retries too. The owner and another replica may each keep a copy.
+            model.oracle.spans().filter(s -> s.state == State.QUEUED).forEach(s -> s.repeats += 2);
+        }
         fault.run();
         stalls++;
         ownersMayStall = false;
