@@ -25,6 +25,7 @@ import io.tempo.core.storage.blocks.BlockStore;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
@@ -242,8 +243,9 @@ class RedactionTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aRestoredBlockIsNotTakenForALaterOne(boolean isPutBackAsLive) throws IOException {
+    @CsvSource({"false, false", "true, false", "false, true"})
+    void aRestoredBlockIsNotTakenForALaterOne(boolean isPutBackAsLive, boolean isListTruncated)
+            throws IOException {
         UUID old = simulation.block(1, 11).blockId();
         Map<String, byte[]> backup = simulation.takeAway(old);
         simulation.putBack(backup);
@@ -255,6 +257,10 @@ class RedactionTest {
         assertThat(now(first, redaction).state()).isEqualTo(State.DELETING);
         first.scheduler.close();
 
+        if (isListTruncated) {
+            String key = "tenant/" + redaction.id() + "/earlier-blocks";
+            simulation.objects.put(key, Arrays.copyOf(simulation.objects.get(key), 20));
+        }
         simulation.takeAway(simulation.live().getFirst().blockId());
         if (isPutBackAsLive) {
             simulation.takeAway(old);

@@ -7,12 +7,16 @@ import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.TenantBlocks;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -24,6 +28,9 @@ import java.util.stream.Collectors;
  * next lease holder knows them. Thread-safe; one thread stores.
  */
 final class EarlierBlocks {
+
+    private static final Logger LOG = LoggerFactory.getLogger(EarlierBlocks.class);
+    private static final Pattern ID = Pattern.compile("[0-9a-f-]{36}");
 
     private final ObjectStore objects;
     private final String key;
@@ -39,13 +46,20 @@ final class EarlierBlocks {
         this.key = BlockStore.key(redaction.tenant(), redaction.id(), "earlier-blocks");
     }
 
-    /** Reads what an earlier lease holder has stored. */
+    /**
+     * Reads what an earlier lease holder has stored. A damaged object leaves the set incomplete,
+     * because a lost id would make its block a later one, which keeps the redacted spans.
+     */
     void load() throws IOException {
         try {
             new String(objects.get(key), StandardCharsets.US_ASCII).lines().forEach(ids::add);
-            stored = ids.size();
         } catch (NoSuchObjectException none) {
-            stored = -1;
+            return;
+        }
+        if (ids.removeIf(ID.asMatchPredicate().negate())) {
+            LOG.warn("{} is damaged, and is completed from the block list", key);
+        } else {
+            stored = ids.size();
         }
     }
 
@@ -86,9 +100,11 @@ final class EarlierBlocks {
     /** Deletes the stored set, if there is one. */
     void delete() throws IOException {
         // Deleting a missing object would add a delete marker to a versioned bucket.
-        load();
-        if (isComplete()) {
-            objects.delete(key);
+        try {
+            objects.stat(key);
+        } catch (NoSuchObjectException none) {
+            return;
         }
+        objects.delete(key);
     }
 }

@@ -116,7 +116,8 @@ public final class RedactionRun {
         if (traces.keepLaterSpans()) {
             earlier.load();
             if (redaction.hidden() != null && !earlier.isComplete()) {
-                // Version 0.10 hid the traces and stored no set. It took all live blocks for clean.
+                // The set is damaged, or version 0.10 stored none. It took all live blocks for
+                // clean.
                 TenantBlocks blocks = context.blocks().blocks(tenant);
                 earlier.addAll(
                         blocks,

@@ -12,7 +12,9 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -49,6 +51,7 @@ public final class StoreIdentity implements LocalObjectStore.Guard {
     private boolean isNoted;
 
     private int roundsWithoutNote;
+    private final Set<Path> unwritable = new HashSet<>();
 
     /**
      * Touches no file yet.
@@ -131,7 +134,7 @@ public final class StoreIdentity implements LocalObjectStore.Guard {
         try {
             write(file, newId, false);
         } catch (IOException e) {
-            LOG.debug("cannot write {}: {}", file, FileFailure.describe(e));
+            warnUnwritable(file, e);
         }
         return read(file);
     }
@@ -154,8 +157,20 @@ public final class StoreIdentity implements LocalObjectStore.Guard {
                 write(note.get(), id + " " + root, true);
                 isNoted = true;
             } catch (IOException e) {
-                LOG.debug("cannot write {}: {}", note.get(), FileFailure.describe(e));
+                warnUnwritable(note.get(), e);
             }
+        }
+    }
+
+    /** Warns once for each file, because the write is retried every few seconds. */
+    private void warnUnwritable(Path file, IOException cause) {
+        if (unwritable.add(file)) {
+            LOG.warn(
+                    "cannot write {}: {}. Without it, an unmounted volume at {} may be taken for a"
+                            + " new store",
+                    file,
+                    FileFailure.describe(cause),
+                    root);
         }
     }
 
