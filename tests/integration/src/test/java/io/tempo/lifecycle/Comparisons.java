@@ -64,7 +64,7 @@ final class Comparisons {
             }
         }
         for (ModelSpan span : possible) {
-            most += (warnings.explainCopies() ? span.copies : 1) + span.repeats;
+            most += warnings.mostCopies(model, span);
         }
         if (Warnings.isSample(response) || !response.json().path("estimated").isEmpty()) {
             least = Math.floor(least * (1 - TOLERANCE));

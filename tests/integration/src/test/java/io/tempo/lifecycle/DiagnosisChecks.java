@@ -43,8 +43,9 @@ final class DiagnosisChecks {
     void checkRequests(long start) {
         Response response = queries.requests(start);
         List<ModelSpan> roots =
-                visible.between(start, queries.nowSecond, span -> span.parent == null);
-        int orphans = copies(visible.between(start, queries.nowSecond, s -> !isWhole(s.trace)));
+                visible.throughSecond(start, queries.nowSecond, span -> span.parent == null);
+        int orphans =
+                copies(visible.throughSecond(start, queries.nowSecond, s -> !isWhole(s.trace)));
         double count = response.json().path("requests").asDouble();
         double extra = Math.clamp(count - roots.size(), 0, orphans);
         comparisons.checkCount("requests", response, count - extra, roots);
@@ -109,11 +110,11 @@ final class DiagnosisChecks {
             Predicate<ModelSpan> isError,
             Predicate<ModelTrace> isCertain) {
         Map<ModelTrace, ModelSpan> oneOfEach = new HashMap<>();
-        visible.between(start, queries.nowSecond, isError.and(s -> isCertain.test(s.trace)))
+        visible.throughSecond(start, queries.nowSecond, isError.and(s -> isCertain.test(s.trace)))
                 .forEach(s -> oneOfEach.put(s.trace, s));
         int uncertain =
                 copies(
-                        visible.between(
+                        visible.throughSecond(
                                 start,
                                 queries.nowSecond,
                                 isError.and(s -> !isCertain.test(s.trace))));

@@ -16,10 +16,12 @@ import static io.tempo.lifecycle.Mechanism.LOG_FOLDER_RECREATED;
 import static io.tempo.lifecycle.Mechanism.LOG_TAKEOVER;
 import static io.tempo.lifecycle.Mechanism.LOST_BLOCK_NOTICED;
 import static io.tempo.lifecycle.Mechanism.MERGED_BLOCKS;
+import static io.tempo.lifecycle.Mechanism.MERGES_WITHIN_HASH_RANGES;
 import static io.tempo.lifecycle.Mechanism.PARTIAL_RESULTS;
 import static io.tempo.lifecycle.Mechanism.RECEIVER_OVERTAKEN;
 import static io.tempo.lifecycle.Mechanism.REDACTED_LOG_RECORDS;
 import static io.tempo.lifecycle.Mechanism.REDACTION_AFTER_CLOCK_WAS_SET_BACK;
+import static io.tempo.lifecycle.Mechanism.REFUSED_BY_THE_ONLY_STALLED_LOG;
 import static io.tempo.lifecycle.Mechanism.REFUSED_REQUESTS;
 import static io.tempo.lifecycle.Mechanism.REMOVED_DUPLICATES;
 import static io.tempo.lifecycle.Mechanism.RESTART_WITH_BACKLOG;
@@ -166,6 +168,15 @@ class LifecycleModelTest {
         check(mode + ",1,PUSH_BURST:2,CLEAR:2,CHECK_AT_REST", FINISHED_REDACTIONS);
     }
 
+    /** This seed starts early in a compaction window, where a burst looks like a high rate. */
+    @Test
+    @FullSuite
+    void mergesWithinHashRangesKeepAllPromises() throws IOException {
+        check(
+                "MICROSERVICES,28,PUSH_BURST:1,PUSH_BURST:2,CHECK_AT_REST",
+                MERGES_WITHIN_HASH_RANGES);
+    }
+
     // ---- one bug each, whether it was fixed or is planted by tests/planted ----
 
     @Test
@@ -253,7 +264,7 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void shortBucketOutageDoublesNoSpans() throws IOException {
-        check("BUCKET_LOG,2,STALL_BUCKET:2,CHECK_AT_REST", REFUSED_REQUESTS);
+        check("BUCKET_LOG,2,STALL_BUCKET:2,CHECK_AT_REST", REFUSED_BY_THE_ONLY_STALLED_LOG);
     }
 
     @Test

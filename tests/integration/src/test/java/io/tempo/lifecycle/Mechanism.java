@@ -20,6 +20,7 @@ enum Mechanism {
     FINISHED_REDACTIONS,
     COUNTED_ERRORS,
     REFUSED_REQUESTS,
+    REFUSED_BY_THE_ONLY_STALLED_LOG,
     SPAN_AT_END_OF_RANGE,
 
     // Events note these.

@@ -121,6 +121,16 @@ final class Oracle {
         policies.keySet().forEach(tenant -> delayed.merge(tenant, time, (a, b) -> max(a, b)));
     }
 
+    /**
+     * Call it before old blocks are added. If they are the tenant's first, the scheduler takes the
+     * tenant's policy for a change from the default, and delays the deletion of what it expires.
+     */
+    void addsOldBlocks(String tenant) {
+        if (!hasLiveBlock(tenant)) {
+            delayed.merge(tenant, clock.instant().plus(Model.LONG_TICK), (a, b) -> max(a, b));
+        }
+    }
+
     /** Notes that a scheduler's clock is wrong until that time at most. */
     void schedulerClockIsWrong(Duration error, Instant until) {
         delayDeletionFrom(until);

@@ -5,8 +5,6 @@ import io.tempo.simulation.Disk;
 import io.tempo.simulation.SimulatedProcess;
 import io.tempo.simulation.StoreFaults;
 
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -85,22 +83,33 @@ final class ReplicaEvents {
     }
 
     /**
-     * For some seconds, no replica can write its log. Each request has one trace, so one owner
-     * notices the outage before the others do. Every span must count once after its retry.
+     * For some seconds, no replica can write its log. Each request has one span, and the first ones
+     * have the same owner, which therefore notices the outage before the others. Every span must
+     * count once after its retry.
      */
     void stallBucket() {
         model.deployment.awaitReady(model.random);
         model.simulation.storeFaults().fail((_, key) -> key.startsWith("@peers/log/"));
-        Instant end = model.now().plus(Duration.ofSeconds(model.random.nextInt(5, 12)));
         List<List<ModelSpan>> refused = new ArrayList<>();
-        while (model.now().isBefore(end) && refused.size() < 8) {
-            refused.add(model.senders.newRequests(TENANT, 1));
+        for (ModelSpan span : model.senders.newRequests(TENANT, 3)) {
+            long stalledBefore = stalledLogs();
+            refused.add(List.of(span));
             if (model.senders.sendOnce(refused.getLast())) {
                 throw new AssertionError("acknowledged without a log: " + refused.getLast());
             }
+            // The owner knew of its stall, and has not passed the spans on to the other replica.
+            model.coverage.addIf(
+                    stalledBefore == 1 && stalledLogs() == 1,
+                    Mechanism.REFUSED_BY_THE_ONLY_STALLED_LOG);
         }
         model.simulation.storeFaults().heal();
         refused.forEach(model.senders::send);
         model.query(TENANT, false).checkSome(1);
+    }
+
+    private long stalledLogs() {
+        return model.deployment.processes().stream()
+                .filter(p -> !model.deployment.isReady(p))
+                .count();
     }
 }

@@ -1,8 +1,11 @@
 package io.tempo.lifecycle;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.tempo.simulation.SimulatedProcess;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -127,6 +130,14 @@ final class StorageChecks {
                 .spans()
                 .filter(model.oracle::mustBeKept)
                 .allMatch(isInBlock(holders(), "meta.json", "expired.json"));
+    }
+
+    /** Whether a block was written after a time, and is not the result of a merge or a rewrite. */
+    boolean isFlushedAfter(String folder, Instant time) {
+        String meta = folder + "meta.copy.json";
+        return model.deployment.storage().modified(folder + "data.parquet").isAfter(time)
+                && !(model.exists(meta)
+                        && new String(model.read(meta), UTF_8).contains("\"replaces\""));
     }
 
     Predicate<ModelSpan> isInLiveBlock(Map<String, SortedSet<String>> holders) {

@@ -69,6 +69,7 @@ final class Tempo2Blocks {
         storeHeldBlocks();
         Random random = model.random;
         String tenant = model.someTenant();
+        model.oracle.addsOldBlocks(tenant);
         int hours = random.nextInt(4) == 0 ? 14 : random.nextInt(1, 4);
         Instant end = model.now().minusSeconds(random.nextInt(600, 3 * 3600));
         List<ModelSpan> spans = new ArrayList<>();

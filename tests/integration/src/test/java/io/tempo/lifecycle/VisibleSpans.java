@@ -87,7 +87,7 @@ final class VisibleSpans {
         for (ModelSpan span : all) {
             double count = counts.getOrDefault(span.value, 0.0);
             counts.remove(span.value);
-            int most = (warnings.explainCopies() ? span.copies : 1) + span.repeats;
+            int most = warnings.mostCopies(model, span);
             require(count <= most, "doubled", "%.0f of %s; %s", count, span, warnings);
             require(count == 0 || !oracle.mustBeHidden(span), "not hidden", "%s", span);
             if (count > 0) {
@@ -149,6 +149,14 @@ final class VisibleSpans {
                 .filter(this::containsSpan)
                 .filter(filter)
                 .toList();
+    }
+
+    /** The matching spans of a diagnosis route's range, which includes all of its last second. */
+    List<ModelSpan> throughSecond(long startSecond, long lastSecond, Predicate<ModelSpan> filter) {
+        return between(
+                startSecond,
+                lastSecond + 1,
+                filter.and(span -> span.start.getEpochSecond() <= lastSecond));
     }
 
     /**

@@ -23,6 +23,8 @@ record Warnings(List<String> texts) {
 
     private static final Pattern OF_DUPLICATES = Pattern.compile("Tempo 2|were sent twice");
     private static final Pattern OF_RETRIES = Pattern.compile("of this time were sent twice");
+    private static final Pattern OF_TWO_SUCCESSORS =
+            Pattern.compile("count twice until blocks [0-9a-f-]{36} and");
     private static final Pattern OF_SAMPLE = Pattern.compile("Values are estimated from");
     private static final Pattern OF_BLOCK = Pattern.compile("block [0-9a-f-]{36}");
     private static final Pattern OF_RECENT_SPANS =
@@ -59,9 +61,19 @@ record Warnings(List<String> texts) {
         return texts.isEmpty();
     }
 
-    /** Whether spans that Tempo 2 has stored several times may count that often. */
-    boolean explainCopies() {
-        return mention(OF_DUPLICATES);
+    /**
+     * How often the response may count a span. Tempo 2 has stored some several times, and two live
+     * blocks that replace the same one both have its spans.
+     */
+    int mostCopies(Model model, ModelSpan span) {
+        int copies = (mention(OF_DUPLICATES) ? span.copies : 1) + span.repeats;
+        boolean isInBoth =
+                mention(OF_TWO_SUCCESSORS)
+                        && StorageChecks.blocks(model.storage.holders(), span).stream()
+                                        .filter(this::nameBlock)
+                                        .count()
+                                > 1;
+        return isInBoth ? 2 * copies : copies;
     }
 
     /** The spans that the response may lack. */
@@ -86,7 +98,11 @@ record Warnings(List<String> texts) {
                         .minus(RECENT);
         return span -> {
             List<String> blocks = StorageChecks.blocks(holders, span);
-            if (ofRecentSpans && (blocks.isEmpty() || span.latestArrival.isAfter(listed))) {
+            // An outage of the store can delay a span's first block by hours.
+            if (ofRecentSpans
+                    && (span.latestArrival.isAfter(listed)
+                            || blocks.stream()
+                                    .allMatch(b -> model.storage.isFlushedAfter(b, listed)))) {
                 return true;
             }
             // A warning may name only the first of several missing blocks.

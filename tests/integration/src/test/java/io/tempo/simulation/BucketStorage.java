@@ -5,6 +5,7 @@ import io.tempo.core.testing.MemoryObjectStore;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.List;
 
 /** The objects of the simulated bucket. */
@@ -19,6 +20,15 @@ record BucketStorage(MemoryObjectStore objects) implements Storage {
     public byte[] read(String key) {
         try {
             return objects.get(key);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public Instant modified(String key) {
+        try {
+            return objects.stat(key).modified();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

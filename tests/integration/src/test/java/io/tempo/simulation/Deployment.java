@@ -200,7 +200,8 @@ public final class Deployment {
             passASecond(order);
             unready.addAll(processes("live-store"));
         }
-        for (int second = 0; !unready.isEmpty(); second++) {
+        // A process that was paused during its start cannot become ready until it resumes.
+        for (int second = 0; !unready.stream().allMatch(SimulatedProcess::isPaused); second++) {
             if (second == MAX_SECONDS_UNTIL_READY) {
                 throw new AssertionError("not ready: " + client(unready.getFirst()).get("/ready"));
             }
@@ -214,7 +215,7 @@ public final class Deployment {
         restartDead();
     }
 
-    private boolean isReady(SimulatedProcess process) {
+    public boolean isReady(SimulatedProcess process) {
         if (target(process.name()).equals("querier")) {
             // It connects in real time.
             Eventually.until("the querier is ready", () -> client(process).get("/ready").isOk());

@@ -1,5 +1,6 @@
 package io.tempo.simulation;
 
+import java.time.Instant;
 import java.util.List;
 
 /** The test's own access to the store of a deployment. No simulated fault affects it. */
@@ -9,6 +10,9 @@ public interface Storage {
     List<String> keys(String prefix);
 
     byte[] read(String key);
+
+    /** When an object was written, in simulated time. */
+    Instant modified(String key);
 
     void write(String key, byte[] content);
 

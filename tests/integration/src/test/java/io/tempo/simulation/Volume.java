@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,6 +71,11 @@ public final class Volume implements Storage {
     @Override
     public byte[] read(String key) {
         return run(() -> Files.readAllBytes(disk.root().resolve(key)));
+    }
+
+    @Override
+    public Instant modified(String key) {
+        return run(() -> Files.getLastModifiedTime(disk.root().resolve(key))).toInstant();
     }
 
     @Override
