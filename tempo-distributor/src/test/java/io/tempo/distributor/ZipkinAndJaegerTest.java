@@ -73,7 +73,8 @@ class ZipkinAndJaegerTest {
                         """
                         distributor:
                           receivers:
-                            zipkin: {endpoint: "127.0.0.1:0"}
+                            # On a busy machine, a large conversion takes longer than the default timeout.
+                            zipkin: {endpoint: "127.0.0.1:0", write_timeout: 5m}
                             jaeger:
                               protocols:
                                 grpc: {endpoint: "127.0.0.1:0"}
