@@ -14,11 +14,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 
 /** {@code tempo demo}: the server on a temporary folder, with the traffic of an example shop. */
 final class Demo implements Server.Companion {
 
     static final String COMMAND = "demo";
+
+    /** It would warn about the demo's history, whose spans are old on purpose. */
+    private static final Logger GENERATOR = Logger.getLogger("io.tempo.metricsgen.TenantGenerator");
 
     private final Path folder;
     private volatile DemoTraffic traffic;
@@ -64,6 +69,7 @@ final class Demo implements Server.Companion {
 
     @Override
     public void started(TempoProcess process) {
+        GENERATOR.setLevel(Level.SEVERE);
         traffic = new DemoTraffic(process.otlpHttpPort());
         System.out.println(
                 "An example shop is sending traces. Ctrl+C stops the demo and deletes all its"

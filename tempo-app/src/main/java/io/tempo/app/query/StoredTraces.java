@@ -14,10 +14,10 @@ import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpJson;
+import io.tempo.querier.api.LastRequest;
 import io.tempo.querier.api.diff.TraceOperations;
 
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -26,10 +26,7 @@ import java.util.function.Predicate;
 final class StoredTraces {
 
     /** In place of an id: the newest request. */
-    static final String LAST = "last";
-
-    private static final Duration LOOKS_BACK = Duration.ofDays(1);
-    private static final int CANDIDATES = 100;
+    static final String LAST = LastRequest.NAME;
 
     private StoredTraces() {}
 
@@ -44,32 +41,36 @@ final class StoredTraces {
         }
     }
 
-    /**
-     * The id for an argument. Background work, such as a lone connection, is not the last trace.
-     */
+    /** The id for an argument; see {@link LastRequest}. */
     static String idOf(String argument, TempoApi api) throws CommandFailedException {
         if (!argument.equals(LAST)) {
             return argument;
         }
-        // An application's clock may be a little ahead.
-        long end = Instant.now().plusSeconds(60).getEpochSecond();
-        return newest("{ }", end, trace -> !trace.at("/request/background").asBoolean(), api)
-                .orElseThrow(
-                        () ->
-                                new CommandFailedException(
-                                        "there is no request among the newest %d traces of the last day"
-                                                .formatted(CANDIDATES)));
+        long end = Instant.now().plus(LastRequest.LOOKS_AHEAD).getEpochSecond();
+        for (String query : LastRequest.QUERIES) {
+            Optional<String> id = LastRequest.in(search(query, end, api));
+            if (id.isPresent()) {
+                return id.get();
+            }
+        }
+        throw new CommandFailedException(LastRequest.NOT_FOUND);
+    }
+
+    private static JsonNode search(String query, long end, TempoApi api)
+            throws CommandFailedException {
+        long start = Math.max(1, end - LastRequest.LOOKS_BACK.toSeconds());
+        ApiRequest request =
+                new ApiRequest("api", "search")
+                        .with("q", query)
+                        .with(new TimeRange(start, end))
+                        .with("limit", LastRequest.CANDIDATES);
+        return api.get(request).json();
     }
 
     /** The id of the newest trace that a query finds in the day before a unix second. */
     static Optional<String> newest(String query, long end, Predicate<JsonNode> wanted, TempoApi api)
             throws CommandFailedException {
-        ApiRequest request =
-                new ApiRequest("api", "search")
-                        .with("q", DetailsHint.addedTo(query))
-                        .with(new TimeRange(Math.max(1, end - LOOKS_BACK.toSeconds()), end))
-                        .with("limit", CANDIDATES);
-        return Streams.stream(api.get(request).json().path("traces"))
+        return Streams.stream(search(DetailsHint.addedTo(query), end, api).path("traces"))
                 .filter(wanted)
                 .map(trace -> trace.path("traceID").asText())
                 .findFirst();

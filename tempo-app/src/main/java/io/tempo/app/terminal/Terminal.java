@@ -14,7 +14,8 @@ public record Terminal(int width, boolean colored, boolean unicode, ZoneId zone)
 
     public static final int NARROWEST = 40;
     public static final int WIDEST = 10_000;
-    private static final int USUAL = 100;
+    /** The width if the environment gives none. */
+    public static final int USUAL = 100;
 
     /** A text's rendition, as an SGR parameter of ECMA-48. */
     public enum Style {

@@ -94,9 +94,14 @@ public final class Background {
             }
             hasRoot |= parentIds[span] == 0;
         }
-        return hasRoot
-                && devices.applyAsInt(resources[first]) == NameList.NONE
-                && deviceLanguages.applyAsInt(resources[first]) == NameList.NONE;
+        return hasRoot && !isOnDevice(first);
+    }
+
+    /** Returns whether a span comes from a browser or a phone. */
+    boolean isOnDevice(int span) {
+        int resource = table.spanResource()[span];
+        return devices.applyAsInt(resource) != NameList.NONE
+                || deviceLanguages.applyAsInt(resource) != NameList.NONE;
     }
 
     private boolean isCallOrConnection(int span) {

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 
 /** Computes the {@link TraceDetails} of traces of one table. Not thread-safe. */
 public final class DetailsReader {
@@ -40,7 +41,13 @@ public final class DetailsReader {
     static final int MAX_ERRORS_SHOWN = 10;
     private static final int MAX_ERRORS_GROUPED = 50;
 
+    /** Matches the instrumentation scopes of Spring's scheduler and of Quartz. */
+    private static final Pattern SCHEDULER =
+            Pattern.compile(
+                    "(?i)(io\\.)?opentelemetry\\.(instrumentation\\.)?(spring-scheduling|quartz)\\b");
+
     private final TraceTable table;
+    private final boolean marksJobs;
     private final DetailsHint hint;
     private final SpanTexts texts;
 
@@ -51,7 +58,13 @@ public final class DetailsReader {
     private UnaryOperator<String> shown = UnaryOperator.identity();
 
     public DetailsReader(TraceTable table, DetailsHint hint) {
+        this(table, hint, false);
+    }
+
+    /** With {@code marksJobs}, the details also say whether a trace's root may be a job. */
+    public DetailsReader(TraceTable table, DetailsHint hint, boolean marksJobs) {
         this.table = table;
+        this.marksJobs = marksJobs;
         this.hint = hint;
         this.texts = new SpanTexts(table);
     }
@@ -214,6 +227,14 @@ public final class DetailsReader {
             request.setOperation(texts.operation(named)).setOperationServiceName(service(named));
         }
         request.setBackground(texts.isBackground(tree.trace()));
+        if (marksJobs
+                && tree.hasRoot()
+                && tree.is(top, SpanKind.INTERNAL)
+                && !texts.isOnDevice(top)) {
+            TraceTable.StringColumn scopes = table.strings(StringField.SCOPE_NAME);
+            String scope = scopes.strings().text(scopes.ids()[table.spanScope()[top]]);
+            request.setInternal(true).setScheduled(SCHEDULER.matcher(scope).lookingAt());
+        }
         if (hint != DetailsHint.CAUSE) {
             request.setStartTimeUnixNano(tree.start(top)).setDurationNanos(tree.duration(top));
         }

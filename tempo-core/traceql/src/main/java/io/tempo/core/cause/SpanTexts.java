@@ -306,10 +306,18 @@ final class SpanTexts {
     }
 
     boolean isBackground(int trace) {
+        return background().isTrace(trace);
+    }
+
+    boolean isOnDevice(int span) {
+        return background().isOnDevice(span);
+    }
+
+    private Background background() {
         if (background == null) {
             background = new Background(table);
         }
-        return background.isTrace(trace);
+        return background;
     }
 
     /**

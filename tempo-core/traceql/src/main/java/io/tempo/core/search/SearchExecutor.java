@@ -3,6 +3,7 @@ package io.tempo.core.search;
 import io.tempo.core.cause.DetailsHint;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.traceql.Hints;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.engine.QueryPlan;
@@ -24,12 +25,14 @@ public final class SearchExecutor implements TraceSearch {
     private final QueryPlan plan;
     private final int positionsFrom;
     private final Optional<DetailsHint> details;
+    private final Hints hints;
 
     public SearchExecutor(QueryPlan plan) {
-        this(plan, Optional.empty(), 0);
+        this(plan, Optional.empty(), Hints.NONE, 0);
     }
 
-    private SearchExecutor(QueryPlan plan, Optional<DetailsHint> details, int positionsFrom) {
+    private SearchExecutor(QueryPlan plan, Optional<DetailsHint> details, Hints hints, int positionsFrom) {
+        this.hints = hints;
         this.plan = plan;
         this.positionsFrom = positionsFrom;
         this.details = details;
@@ -52,7 +55,8 @@ public final class SearchExecutor implements TraceSearch {
     public static SearchExecutor of(Query query, int positionsFrom) {
         QueryPlan plan = QueryPlan.of(query);
         // To read a match again would take the pages of all attributes.
-        return new SearchExecutor(plan, DetailsHint.of(query), plan.readsAllAttributes() ? 0 : positionsFrom);
+        return new SearchExecutor(
+                plan, DetailsHint.of(query), query.hints(), plan.readsAllAttributes() ? 0 : positionsFrom);
     }
 
     @Override
@@ -64,7 +68,7 @@ public final class SearchExecutor implements TraceSearch {
     public void evaluate(
             TraceTable table, SearchRequest request, TopTraces result, SearchStats stats) {
         if (!plan.isConstantFalse()) {
-            new TableSearch(plan, details, plan.view(table), request, result).run(positionsFrom, stats);
+            new TableSearch(plan, details, hints, plan.view(table), request, result).run(positionsFrom, stats);
         }
     }
 

@@ -9,6 +9,7 @@ import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.columns.TraceTable.StringField;
+import io.tempo.core.traceql.Hints;
 import io.tempo.core.traceql.engine.Bits;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SearchStats;
@@ -48,6 +49,7 @@ final class TableSearch {
 
     private final QueryPlan plan;
     private final Optional<DetailsHint> hint;
+    private final Hints hints;
     private final TraceTable table;
     private final SearchRequest request;
     private final TopTraces result;
@@ -64,11 +66,13 @@ final class TableSearch {
     TableSearch(
             QueryPlan plan,
             Optional<DetailsHint> hint,
+            Hints hints,
             TraceTable table,
             SearchRequest request,
             TopTraces result) {
         this.plan = plan;
         this.hint = hint;
+        this.hints = hints;
         this.table = table;
         this.request = request;
         this.result = result;
@@ -189,7 +193,10 @@ final class TableSearch {
             this.source = source;
             this.traces = traces;
             this.evaluated = evaluated;
-            this.reader = hint.map(wanted -> new DetailsReader(source.stored(), wanted));
+            this.reader =
+                    hint.map(
+                            wanted ->
+                                    new DetailsReader(source.stored(), wanted, hints.marksJobs()));
         }
 
         int indexOf(int trace) {
@@ -217,7 +224,7 @@ final class TableSearch {
         }
     }
 
-    private static List<SpanSetMatch> spanSets(
+    private List<SpanSetMatch> spanSets(
             TraceTable table,
             SearchRequest request,
             TableEvaluation evaluation,
@@ -243,7 +250,7 @@ final class TableSearch {
         return matches;
     }
 
-    private static SpanMatch span(TraceTable table, TableEvaluation evaluation, int span) {
+    private SpanMatch span(TraceTable table, TableEvaluation evaluation, int span) {
         String name = "";
         if (evaluation.showsNames()) {
             StringColumn names = table.strings(StringField.SPAN_NAME);
@@ -254,6 +261,6 @@ final class TableSearch {
                 name,
                 table.numbers(NumberField.SPAN_START)[span],
                 table.numbers(NumberField.SPAN_DURATION)[span],
-                evaluation.attributes(span));
+                evaluation.attributes(span, hints.excerpt()));
     }
 }

@@ -60,6 +60,16 @@ public record Hints(List<Hint> list) {
                                         : null);
     }
 
+    /** The value of {@code excerpt}, in characters; 0 if matched values are returned whole. */
+    public int excerpt() {
+        return Math.clamp(findInt("excerpt").orElse(0L), 0, Integer.MAX_VALUE);
+    }
+
+    /** Whether the details of a trace should say if its root may be a job. */
+    public boolean marksJobs() {
+        return findBoolean("jobs").orElse(false);
+    }
+
     /** The value of {@code scan_traces}; empty if the query's scans have no limit. */
     public Optional<Long> scanLimit() {
         return findInt("scan_traces").filter(traces -> traces > 0);

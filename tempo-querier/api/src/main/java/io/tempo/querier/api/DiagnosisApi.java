@@ -185,12 +185,16 @@ final class DiagnosisApi {
         boolean withAttributes = parameters.bool("attributes", true);
         boolean withValues = parameters.bool("values", false);
         boolean isQuick = parameters.bool("quick", false);
+        boolean ofRuns = parameters.bool("runs", false);
         return answer(
                 parameters,
                 caller,
                 current,
                 session -> {
-                    Changes changes = Changes.between(session, current, baseline);
+                    Changes changes =
+                            ofRuns
+                                    ? Changes.betweenRuns(session, current, baseline)
+                                    : Changes.between(session, current, baseline);
                     return isQuick
                             ? changes.quickReport()
                             : changes.report(withAttributes, withValues);

@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The MCP tool {@code traceql-search}. It accepts TraceQL, and also the free text that the web UI's
@@ -51,6 +52,23 @@ final class McpSearch {
                                         + " order's number or a log line with a trace id"),
                         McpForm.FULL.argument()),
                 this::run);
+    }
+
+    /** Returns the id of the {@link LastRequest}; a bad request if there is none. */
+    String lastRequest(Caller caller) throws ApiException, InterruptedException {
+        Instant end = clock.instant().plus(LastRequest.LOOKS_AHEAD);
+        Parameters range =
+                new McpRange(end.minus(LastRequest.LOOKS_BACK), end)
+                        .inSeconds()
+                        .with("limit", String.valueOf(LastRequest.CANDIDATES));
+        for (String query : LastRequest.QUERIES) {
+            var reply = search.search(range.with("q", query), caller, PartialAnswers.unwanted());
+            Optional<String> id = LastRequest.in(JsonTrees.of(reply.message()));
+            if (id.isPresent()) {
+                return id.get();
+            }
+        }
+        throw ApiException.badRequest(LastRequest.NOT_FOUND);
     }
 
     private Tool.Content run(Map<String, String> arguments, Caller caller)

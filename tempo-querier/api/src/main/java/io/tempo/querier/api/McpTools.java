@@ -46,9 +46,10 @@ final class McpTools {
             TraceApi traces,
             DiagnosisApi diagnosis) {
         List<Tool<Caller>> tools = new ArrayList<>();
-        tools.add(new McpSearch(search, text, clock).tool());
+        McpSearch searches = new McpSearch(search, text, clock);
+        tools.add(searches.tool());
         tools.addAll(new McpMetrics(metrics, text, clock).tools());
-        tools.add(new McpTrace(traces).tool());
+        tools.add(new McpTrace(traces, searches).tool());
         tools.addAll(new McpDiagnosis(diagnosis, new McpStackTraces(traces), clock).tools());
         tools.add(diffTool());
         tools.add(attributeNamesTool());

@@ -32,9 +32,11 @@ final class McpTrace {
                     + " \"…\" } for the long texts of one span.";
 
     private final TraceApi traces;
+    private final McpSearch search;
 
-    McpTrace(TraceApi traces) {
+    McpTrace(TraceApi traces, McpSearch search) {
         this.traces = traces;
+        this.search = search;
     }
 
     Tool<Caller> tool() {
@@ -44,7 +46,9 @@ final class McpTrace {
                     + " spans with their attributes. Of a large trace it gives the failed and the"
                     + " longest spans.",
                 List.of(
-                        Tool.Argument.required("trace_id", "up to 32 hexadecimal digits"),
+                        Tool.Argument.required(
+                                "trace_id",
+                                "up to 32 hexadecimal digits, or last for the newest request"),
                         Tool.Argument.optional(
                                 "query",
                                 "only the spans that match this TraceQL filter, such as { duration"
@@ -56,7 +60,8 @@ final class McpTrace {
     private Tool.Content trace(Map<String, String> arguments, Caller caller)
             throws ApiException, InterruptedException, OtlpException {
         TraceFilter filter = TraceFilter.parse(Parameters.NONE.with("q", arguments.get("query")));
-        String id = arguments.get("trace_id");
+        String named = arguments.get("trace_id");
+        String id = named.equals(LastRequest.NAME) ? search.lastRequest(caller) : named;
         TraceByIDResponse response = traces.v2(id, LogRecordForm.AS_STORED, caller);
         if (response.getTrace().getResourceSpansCount() == 0) {
             throw ApiException.badRequest(

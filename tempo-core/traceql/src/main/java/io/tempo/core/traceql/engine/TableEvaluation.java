@@ -1,5 +1,6 @@
 package io.tempo.core.traceql.engine;
 
+import io.opentelemetry.proto.common.v1.AnyValue;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.model.TraceIds;
 import io.tempo.core.traceql.FieldExpression.Field;
@@ -94,8 +95,12 @@ public final class TableEvaluation {
         return displayed.names();
     }
 
-    /** What the answer shows of a span, beside its fixed fields. */
-    public List<KeyValue> attributes(int span) {
+    /**
+     * What the answer shows of a span, beside its fixed fields.
+     *
+     * @param excerpt about how many characters are shown of a value that only {@code words()} asks for; 0 for all
+     */
+    public List<KeyValue> attributes(int span, int excerpt) {
         if (readers == null) {
             readers = new ArrayList<>();
             for (DisplayedFields.Shown shown : displayed.shown()) {
@@ -111,7 +116,12 @@ public final class TableEvaluation {
             String key = field == null ? null : DisplayedFields.key(field);
             if (key != null && attributes.stream().noneMatch(a -> a.getKey().equals(key))) {
                 DisplayedFields.Shown shown = new DisplayedFields.Shown(field, key, null);
-                show(new DisplayReader(context, shown), span, attributes);
+                Value value = new DisplayReader(context, shown).read(span);
+                if (value != null) {
+                    AnyValue whole = value.toAnyValue();
+                    AnyValue part = excerpt == 0 ? whole : Excerpts.of(whole, words, excerpt);
+                    attributes.add(KeyValue.newBuilder().setKey(key).setValue(part).build());
+                }
             }
         }
         return attributes;

@@ -63,8 +63,10 @@ final class CallChange {
      * Returns the change in the number of calls, if it is significant. The given nodes of the call
      * tree must be {@linkplain #isComparable comparable}, and share both their operation and their
      * parent's operation.
+     *
+     * @param isCertain whether the change is known, and needs no test
      */
-    static Optional<Difference> of(OperationNodes nodes) {
+    static Optional<Difference> of(OperationNodes nodes, boolean isCertain) {
         RankSumStatistic test = new RankSumStatistic();
         double expectedCalls = 0;
         double calls = 0;
@@ -81,10 +83,12 @@ final class CallChange {
             requests += current.length;
         }
         double added = calls - expectedCalls;
-        if (!RankSumStatistic.hasEnoughEvents(Math.abs(added), requests)
-                || !test.confirms(added, nodes.tests())
-                || Math.abs(added) < MIN_CALLS * requests
-                || !ReportNumbers.differ(expectedCalls, calls, MIN_FACTOR)) {
+        boolean isSignificant =
+                RankSumStatistic.hasEnoughEvents(Math.abs(added), requests)
+                        && test.confirms(added, nodes.tests())
+                        && Math.abs(added) >= MIN_CALLS * requests
+                        && ReportNumbers.differ(expectedCalls, calls, MIN_FACTOR);
+        if (!isSignificant && (!isCertain || added == 0)) {
             return Optional.empty();
         }
         double before = expectedCalls / requests;

@@ -17,6 +17,7 @@ import io.tempo.core.names.ServiceNamer;
 import io.tempo.core.tempopb.TraceCall;
 import io.tempo.core.tempopb.TraceCause;
 import io.tempo.querier.diagnosis.Operation;
+import io.tempo.querier.diagnosis.RestartedDatabases;
 import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.facts.ReportNumbers;
 
@@ -47,6 +48,7 @@ final class CallTree {
     private final SetMultimap<Call, String> peers = HashMultimap.create();
     private final Map<String, String> maskedPeers = new HashMap<>();
     private final Set<Operation> requested = new HashSet<>();
+    private final RestartedDatabases databases = new RestartedDatabases();
     private final RewrittenSql rewritten;
     private final List<CallNode> nodes;
     private final double currentRequests;
@@ -55,10 +57,17 @@ final class CallTree {
 
     CallTree(SampledRequests current, SampledRequests baseline) {
         for (WeightedTrace request : Iterables.concat(current.traces(), baseline.traces())) {
+            long start = request.trace().startNanos();
+            long end = start + request.trace().durationNanos();
+            for (TraceCall entry : request.calls()) {
+                databases.add(entry.getServiceName(), entry.getPeer(), start, end);
+            }
+        }
+        for (WeightedTrace request : Iterables.concat(current.traces(), baseline.traces())) {
             for (TraceCall entry : request.calls()) {
                 if (!entry.getPeer().isEmpty()) {
                     Call anyPeer = new Call(entry.getServiceName(), entry.getName(), "");
-                    peers.put(anyPeer, entry.getPeer());
+                    peers.put(anyPeer, peerOf(entry));
                 }
                 if (!entry.getCallee().isEmpty()) {
                     Call call = callOf(entry);
@@ -67,7 +76,7 @@ final class CallTree {
                 }
             }
         }
-        rewritten = new RewrittenSql(current.traces(), baseline.traces());
+        rewritten = new RewrittenSql(current.traces(), baseline.traces(), this::peerOf);
         for (WeightedTrace request : Iterables.concat(current.traces(), baseline.traces())) {
             if (!isNoise(request)) {
                 requested.add(request.root());
@@ -118,7 +127,9 @@ final class CallTree {
         List<String> addresses =
                 own.stream()
                         .flatMap(CallNode::allVisits)
-                        .map(calls -> atAnyAddress(callOf(calls.calls())).peer())
+                        .map(calls -> calls.calls().getPeer())
+                        .distinct()
+                        .map(Dependencies::atAnyAddress)
                         .distinct()
                         .toList();
         String unanswered = "{ " + spans + " && " + CallTarget.unanswered(addresses) + " }";
@@ -169,7 +180,11 @@ final class CallTree {
     }
 
     private Call callOf(TraceCall call) {
-        return new Call(call.getServiceName(), call.getName(), call.getPeer());
+        return new Call(call.getServiceName(), call.getName(), peerOf(call));
+    }
+
+    private String peerOf(TraceCall call) {
+        return databases.merged(call.getServiceName(), call.getPeer());
     }
 
     private Call atAnyAddress(Call call) {

@@ -12,6 +12,7 @@ import com.google.common.collect.Multimaps;
 import io.tempo.core.cause.TraceDetails;
 import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.core.search.TraceMatch;
+import io.tempo.core.tempopb.TraceCause;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.WeightedTrace;
@@ -57,6 +58,7 @@ public final class Changes {
     private static final int SMALL_SAMPLE = 200;
 
     private final ComparedSamples sides;
+    private final boolean ofRuns;
     private final CallTree tree;
     private final List<List<Difference>> ranked;
     private final List<List<Difference>> shown;
@@ -74,6 +76,16 @@ public final class Changes {
         return between(session, current, baseline, limitFor(session, current, baseline));
     }
 
+    /**
+     * As {@link #between}, for two runs of an application. Unless they have many traces, it also
+     * reports the {@link RunChanges}. It does not compare how often requests were sent.
+     */
+    public static Changes betweenRuns(
+            DiagnosisSession session, DiagnosisFilter current, DiagnosisFilter baseline)
+            throws InterruptedException {
+        return between(session, current, baseline, limitFor(session, current, baseline), true);
+    }
+
     static SampleLimit limitFor(
             DiagnosisSession session, DiagnosisFilter current, DiagnosisFilter baseline)
             throws InterruptedException {
@@ -89,10 +101,21 @@ public final class Changes {
             DiagnosisFilter baseline,
             SampleLimit limit)
             throws InterruptedException {
+        return between(session, current, baseline, limit, false);
+    }
+
+    private static Changes between(
+            DiagnosisSession session,
+            DiagnosisFilter current,
+            DiagnosisFilter baseline,
+            SampleLimit limit,
+            boolean ofRuns)
+            throws InterruptedException {
         Kind[] kinds = ComparedSamples.KINDS.toArray(Kind[]::new);
         return new Changes(
                 FilteredTraces.of(session, current, limit, current.seconds(), kinds),
-                FilteredTraces.of(session, baseline, limit, baseline.seconds(), kinds));
+                FilteredTraces.of(session, baseline, limit, baseline.seconds(), kinds),
+                ofRuns);
     }
 
     /**
@@ -105,11 +128,13 @@ public final class Changes {
         Kind[] kinds = ComparedSamples.KINDS.toArray(Kind[]::new);
         return new Changes(
                 all.during(current.startSeconds(), current.endSeconds(), kinds),
-                all.during(baseline.startSeconds(), baseline.endSeconds(), kinds));
+                all.during(baseline.startSeconds(), baseline.endSeconds(), kinds),
+                false);
     }
 
-    private Changes(FilteredTraces currentTraces, FilteredTraces baselineTraces)
+    private Changes(FilteredTraces currentTraces, FilteredTraces baselineTraces, boolean ofRuns)
             throws InterruptedException {
+        this.ofRuns = ofRuns;
         FilteredTraces ofCurrent = currentTraces.withoutErrorDetails();
         FilteredTraces ofBaseline = baselineTraces.withoutErrorDetails();
         sides = ComparedSamples.of(ofCurrent, ofBaseline);
@@ -120,9 +145,11 @@ public final class Changes {
         tree = new CallTree(now, before);
         List<Difference> differences = new ArrayList<>();
         if (!before.traces().isEmpty()) {
-            differences.addAll(Differences.in(tree, sides));
+            boolean isSmall =
+                    Math.max(now.storedTraces(), before.storedTraces()) <= RunChanges.MAX_TRACES;
+            differences.addAll(Differences.in(tree, sides, ofRuns && isSmall));
         }
-        if (current.query().equals(baseline.query()) && !current.overlaps(baseline)) {
+        if (!ofRuns && current.query().equals(baseline.query()) && !current.overlaps(baseline)) {
             differences.addAll(RequestRates.in(sides, tree));
         }
         ranked = byOperation(differences);
@@ -287,7 +314,7 @@ public final class Changes {
                         .collect(joining("; ", operation.shown(rows.services).text() + ": ", "")),
                 first.example()
                         .filter(_ -> first.kind() == Difference.Kind.ERRORS)
-                        .map(NodeCalls::message)
+                        .map(this::messageOf)
                         .orElse(""),
                 ReportNumbers.rounded(first.before()),
                 ReportNumbers.rounded(first.after()),
@@ -298,6 +325,14 @@ public final class Changes {
                 CallChange.example(node, BASELINE).flatMap(examples::of).orElse(null),
                 shared,
                 usual);
+    }
+
+    private String messageOf(NodeCalls calls) {
+        TraceCause error = calls.error();
+        String type = ofRuns ? error.getExceptionType() : "";
+        return type
+                + (type.isEmpty() || error.getMessage().isEmpty() ? "" : ": ")
+                + error.getMessage();
     }
 
     /** Returns the name of the operation that most often answers a call to another service. */
@@ -312,7 +347,7 @@ public final class Changes {
 
     private static ChangeReport.Side side(SampledRequests traffic) {
         DiagnosisFilter filter = traffic.filteredTraces().filter();
-        Collection<WeightedTrace> traces = traffic.traces();
+        Collection<WeightedTrace> traces = SampledRequests.withoutBackground(traffic.traces());
         ToDoubleFunction<WeightedTrace> millis =
                 one -> ReportNumbers.millis(one.details().request().getDurationNanos());
         List<TraceMatch> succeeded =
@@ -325,7 +360,7 @@ public final class Changes {
                 filter.query(),
                 filter.startSeconds() * 1000,
                 filter.endSeconds() * 1000,
-                traffic.size(),
+                traffic.sizeOfRequests(),
                 traffic.storedTraces(),
                 traffic.failedShare(),
                 ReportNumbers.rounded(WeightedTrace.quantile(traces, millis, 0.5)),

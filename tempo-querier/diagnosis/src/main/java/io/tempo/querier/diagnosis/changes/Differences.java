@@ -35,7 +35,10 @@ final class Differences {
 
     private Differences() {}
 
-    static List<Difference> in(CallTree tree, ComparedSamples sides) {
+    /** With {@code ofRuns}, it also finds the {@link RunChanges}. */
+    static List<Difference> in(CallTree tree, ComparedSamples sides, boolean ofRuns) {
+        Optional<RunChanges> runs =
+                ofRuns ? Optional.of(new RunChanges(sides.before())) : Optional.empty();
         List<Difference> found = new ArrayList<>();
         List<OperationNodes> tested = new ArrayList<>();
         List<CallNode> all = tree.nodesWithRests();
@@ -54,12 +57,21 @@ final class Differences {
                         .ifPresent(found::add);
             }
             tested.add(pooled);
-            ErrorChange.of(pooled, sides).ifPresent(found::add);
+            runs.flatMap(one -> one.newErrors(pooled))
+                    .or(() -> ErrorChange.of(pooled, sides))
+                    .ifPresent(found::add);
         }
         List<CallNode> called = all.stream().filter(CallChange::isComparable).toList();
         for (OperationNodes nodes :
                 grouped(tree, called, Differences::withParent, CallChange::varies, _ -> true)) {
-            CallChange.of(nodes).ifPresent(found::add);
+            OperationNodes certain = nodes.where(node -> ofRuns && RunChanges.hasOtherCount(node));
+            CallChange.of(nodes, false)
+                    .or(
+                            () ->
+                                    certain.nodes().isEmpty()
+                                            ? Optional.empty()
+                                            : CallChange.of(certain, true))
+                    .ifPresent(found::add);
         }
         List<Difference> blamed = new ArrayList<>(found);
         if (found.stream().anyMatch(Differences::isSlowEdge)) {

@@ -20,13 +20,13 @@ final class ErrorChange {
      * The weight of errors that fail requests, when changes are ranked. It is above 1, because a
      * failed request is worse than any slow one.
      */
-    private static final double FAILURE = 2;
+    static final double FAILURE = 2;
 
     /**
      * The weight of new errors that their requests seem to survive, when changes are ranked. They
      * still matter, since that classification can be wrong.
      */
-    private static final double HANDLED = 0.2;
+    static final double HANDLED = 0.2;
 
     private ErrorChange() {}
 

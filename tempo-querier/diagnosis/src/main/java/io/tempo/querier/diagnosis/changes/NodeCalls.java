@@ -106,10 +106,10 @@ record NodeCalls(
     }
 
     /**
-     * Returns the message of the error that began in these calls, or else that of the request's
-     * cause.
+     * Returns the error that began in these calls, or else the request's cause, or else an empty
+     * one.
      */
-    String message() {
+    TraceCause error() {
         TraceDetails details = request.details();
         return Stream.concat(details.cause().stream(), details.otherErrors().stream())
                 .filter(
@@ -118,7 +118,6 @@ record NodeCalls(
                                         .equals(HexFormat.of().toHexDigits(calls.getSpanID())))
                 .findFirst()
                 .or(details::cause)
-                .map(TraceCause::getMessage)
-                .orElse("");
+                .orElse(TraceCause.getDefaultInstance());
     }
 }

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
@@ -42,11 +43,14 @@ final class RewrittenSql {
 
     private record Place(String service, String parent, String peer, String kind) {}
 
-    RewrittenSql(Collection<WeightedTrace> current, Collection<WeightedTrace> baseline) {
+    RewrittenSql(
+            Collection<WeightedTrace> current,
+            Collection<WeightedTrace> baseline,
+            Function<TraceCall, String> peerOf) {
         Map<String, Boolean> areSql = new HashMap<>();
         Predicate<String> isSql = name -> areSql.computeIfAbsent(name, Statements::isIn);
-        Set<Use> now = usesIn(current, isSql);
-        Set<Use> before = usesIn(baseline, isSql);
+        Set<Use> now = usesIn(current, isSql, peerOf);
+        Set<Use> before = usesIn(baseline, isSql, peerOf);
         for (Pattern likeness : List.of(VERB, VERB_AND_TABLE)) {
             Map<String, String> kinds = new HashMap<>();
             UnaryOperator<String> kindOf =
@@ -77,7 +81,10 @@ final class RewrittenSql {
         return successor == null ? call : call.toBuilder().setName(successor).build();
     }
 
-    private static Set<Use> usesIn(Collection<WeightedTrace> requests, Predicate<String> isSql) {
+    private static Set<Use> usesIn(
+            Collection<WeightedTrace> requests,
+            Predicate<String> isSql,
+            Function<TraceCall, String> peerOf) {
         Set<Use> uses = new HashSet<>();
         for (WeightedTrace request : requests) {
             List<TraceCall> calls = request.calls();
@@ -87,7 +94,7 @@ final class RewrittenSql {
                             new Use(
                                     new Query(call.getServiceName(), call.getName()),
                                     calls.get(call.getParent() - 1).getName(),
-                                    call.getPeer()));
+                                    peerOf.apply(call)));
                 }
             }
         }

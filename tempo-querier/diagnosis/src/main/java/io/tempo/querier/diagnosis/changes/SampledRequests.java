@@ -186,6 +186,19 @@ final class SampledRequests {
         return size;
     }
 
+    /** Returns the {@link #size} without background work. */
+    SampleSize sizeOfRequests() {
+        Collection<WeightedTrace> requests = withoutBackground(all);
+        return requests.size() == all.size() ? size : SampleSize.of(requests);
+    }
+
+    /** Leaves out background work, such as the statements of a start-up, unless that is all. */
+    static Collection<WeightedTrace> withoutBackground(Collection<WeightedTrace> traces) {
+        List<WeightedTrace> requests =
+                traces.stream().filter(one -> !one.details().request().getBackground()).toList();
+        return requests.isEmpty() ? traces : requests;
+    }
+
     /**
      * Returns a roughly uniform subsample of the complete traces of each root operation, for
      * statistical tests that cannot use weights. Oversampled traces, whose weight is below the

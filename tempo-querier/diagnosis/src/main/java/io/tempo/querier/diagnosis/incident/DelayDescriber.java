@@ -2,6 +2,7 @@ package io.tempo.querier.diagnosis.incident;
 
 import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.core.names.OperationNamer;
+import io.tempo.core.names.Statements;
 import io.tempo.querier.diagnosis.changes.BadCalls;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
@@ -43,7 +44,7 @@ record DelayDescriber(
                         measured.hasMoreCalls() ? IncidentKind.MORE_CALLS : IncidentKind.SLOWER,
                         cause,
                         measured,
-                        title(measured),
+                        title(measured, span.operation()),
                         wording.harm(
                                 requests == 1 ? "was slow" : "were slow",
                                 requests,
@@ -72,7 +73,10 @@ record DelayDescriber(
         return SlowRequests.of(filteredTraces, detected.series().byStoredKey(buckets), expected);
     }
 
-    private String title(DelayAnomaly measured) {
+    private String title(DelayAnomaly measured, String operation) {
+        if (measured.hasMoreCalls() && Statements.isIn(operation)) {
+            return wording.repeatedQuery(measured, operation);
+        }
         Fault fault = detected.fault();
         List<MissingCalls.Callee> missing =
                 MissingCalls.of(measured, detected.series(), fault.graph());

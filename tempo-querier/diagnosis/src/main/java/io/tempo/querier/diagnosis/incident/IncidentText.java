@@ -151,6 +151,11 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
         };
     }
 
+    /** Returns the title for an SQL statement that requests run more often. */
+    String repeatedQuery(DelayAnomaly delay, String statement) {
+        return ownerOf(delay) + " has an N+1 query: " + cut(statement, MAX_MESSAGE);
+    }
+
     /**
      * Returns the title for a dependency with several delayed callers, such as "postgresql shop is
      * slow for 3 services".
@@ -277,7 +282,11 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
         double before = delay.usual().meanCalls();
         double inside = delay.slow().meanCalls();
         return new Figure(
-                before, inside, ReportNumbers.change(before, inside) + " calls a request");
+                before,
+                inside,
+                ReportNumbers.change(before, inside)
+                        + " calls a request, "
+                        + duration(delay).text());
     }
 
     private static Figure duration(DelayAnomaly delay) {

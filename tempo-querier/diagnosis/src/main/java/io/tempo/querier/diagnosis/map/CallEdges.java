@@ -44,6 +44,7 @@ final class CallEdges {
     private final DiagnosisFilter traces;
 
     private final Callees callees = new Callees();
+    private final MergedDatabases databases = new MergedDatabases();
 
     private record Ends(String from, String to) {}
 
@@ -55,6 +56,7 @@ final class CallEdges {
     List<Edge> find(List<CallGroup> calls, long nowSeconds) throws InterruptedException {
         List<CallGroup> groups = new ArrayList<>(calls);
         callees.learn(groups);
+        databases.learn(groups, source, traces);
         var failed = groups.stream().filter(group -> group.outcome() == SpanOutcome.FAILED);
         if (failed.anyMatch(group -> isExternal(group) || group.lacksDatabase())) {
             lookBack();
@@ -165,7 +167,8 @@ final class CallEdges {
         }
         CallTarget target = callees.targetOf(group);
         String name = target.name().isEmpty() ? target.rpcService() : target.name();
-        return Node.id(target.kind(), name.isEmpty() ? "unknown" : name);
+        return Node.id(
+                target.kind(), name.isEmpty() ? "unknown" : databases.nameOf(group.caller(), name));
     }
 
     private Edge edge(Ends ends, List<CallGroup> groups, boolean stopped)

@@ -4,6 +4,7 @@ import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.traceql.metrics.Series;
+import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
@@ -14,6 +15,7 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
@@ -27,6 +29,8 @@ final class MapSource {
      * {@link Outage} began.
      */
     private static final int STEPS = 60;
+
+    private static final int FINE_STEPS = 2000;
 
     private final DiagnosisSession session;
     private final DiagnosisFilter traces;
@@ -74,6 +78,18 @@ final class MapSource {
                 session.isLong(traces) ? "join=false, " + session.scanLimitHint() : "join=false";
         MetricsAnswer answer =
                 session.metrics(query.query() + " with (" + hints + ")", query.instant());
+        warnings.addAll(answer.warnings());
+        return answer.series();
+    }
+
+    /**
+     * Runs a metrics query in steps that are short enough to tell two runs of an application apart.
+     */
+    List<Series> measureOverTime(DiagnosisFilter query) throws InterruptedException {
+        TimeAxis whole = query.instant();
+        long step = TimeUnit.SECONDS.toNanos(Math.ceilDiv(query.seconds(), FINE_STEPS));
+        TimeAxis axis = new TimeAxis(whole.startNanos(), whole.endNanos(), step, true);
+        MetricsAnswer answer = session.metrics(query.query(), axis);
         warnings.addAll(answer.warnings());
         return answer.series();
     }

@@ -301,6 +301,7 @@ public final class CallTreeBuilder {
         return TraceCause.newBuilder()
                 .setSpanID(HexFormat.of().toHexDigits(error.spanId()))
                 .setMessage(error.message())
+                .setExceptionType(error.type().fields().getExceptionType())
                 .setLacksRoute(error.type().fields().getLacksRoute())
                 .build();
     }

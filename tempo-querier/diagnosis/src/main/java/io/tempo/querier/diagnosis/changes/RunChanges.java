@@ -1,0 +1,130 @@
+package io.tempo.querier.diagnosis.changes;
+
+import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
+import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
+
+import io.tempo.core.cause.Outcome;
+import io.tempo.core.names.MessageNormalizer;
+import io.tempo.core.tempopb.TraceCall;
+import io.tempo.core.tempopb.TraceCause;
+import io.tempo.querier.diagnosis.WeightedTrace;
+import io.tempo.querier.facts.ReportNumbers;
+
+import java.util.DoubleSummaryStatistics;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * Finds what differs between two runs of an application without a test of significance. A developer
+ * sends too few requests for one, but repeats them on purpose, so a new exception or a constant
+ * change of a call count comes from the code.
+ */
+final class RunChanges {
+
+    /** Among more traces than this, a rare error is in only one of two runs by chance. */
+    static final int MAX_TRACES = 5000;
+
+    /** A single request cannot show that a number of calls is constant. */
+    private static final int MIN_REQUESTS = 2;
+
+    private record Failure(String service, String type, String message) {}
+
+    private final Set<Failure> known = new HashSet<>();
+
+    RunChanges(SampledRequests baseline) {
+        for (WeightedTrace request : baseline.traces()) {
+            // The baseline may end with the start-up of the next run.
+            if (!request.details().request().getBackground()) {
+                request.calls().stream()
+                        .filter(TraceCall::getOrigin)
+                        .forEach(call -> known.add(errorOf(new NodeCalls(request, call))));
+            }
+        }
+    }
+
+    private static Failure errorOf(NodeCalls calls) {
+        TraceCause error = calls.error();
+        return new Failure(
+                calls.calls().getServiceName(),
+                error.getExceptionType(),
+                MessageNormalizer.ofMessage(error.getMessage()));
+    }
+
+    /**
+     * Returns the errors that begin in an operation and that its service did not have in the
+     * previous run. Refusals and cancellations do not count, since they depend on the client.
+     */
+    Optional<Difference> newErrors(OperationNodes operation) {
+        List<NodeCalls> failed =
+                ErrorShares.visits(operation, CURRENT)
+                        .filter(
+                                one ->
+                                        one.isOrigin()
+                                                && one.calls().getFailed()
+                                                        > one.calls().getRefused())
+                        .filter(one -> one.request().outcome() != Outcome.CANCELLED)
+                        .filter(one -> !known.contains(errorOf(one)))
+                        .toList();
+        if (failed.isEmpty()) {
+            return Optional.empty();
+        }
+        OperationNodes nodes =
+                operation.where(
+                        node -> node.allVisits(CURRENT).stream().anyMatch(failed::contains));
+        double affected =
+                failed.stream()
+                        .map(NodeCalls::request)
+                        .distinct()
+                        .mapToDouble(WeightedTrace::weight)
+                        .sum();
+        double requests =
+                nodes.nodes().stream()
+                        .map(CallNode::root)
+                        .distinct()
+                        .mapToDouble(root -> root.totalRequests(CURRENT))
+                        .sum();
+        double share = affected / requests;
+        boolean harms = failed.stream().anyMatch(NodeCalls::mayHarm);
+        return Optional.of(
+                new Difference(
+                        Difference.Kind.ERRORS,
+                        nodes.members(),
+                        nodes.service(),
+                        (harms ? "new error in " : "new handled error in ")
+                                + Math.round(affected)
+                                + " of "
+                                + ReportNumbers.count(Math.round(requests), "request"),
+                        0,
+                        share,
+                        0,
+                        harms
+                                ? ErrorChange.FAILURE * Math.sqrt(share)
+                                : ErrorChange.HANDLED * share,
+                        NodeCalls.typical(failed)));
+    }
+
+    /**
+     * Returns whether a node had the same number of calls in each request of one run, and more in
+     * each request of the other run, or fewer in each.
+     */
+    static boolean hasOtherCount(CallNode node) {
+        DoubleSummaryStatistics now = countsOf(node, CURRENT);
+        DoubleSummaryStatistics before = countsOf(node, BASELINE);
+        return Math.min(now.getCount(), before.getCount()) >= MIN_REQUESTS
+                && (now.getMin() == now.getMax() || before.getMin() == before.getMax())
+                && (now.getMin() > before.getMax() || now.getMax() < before.getMin());
+    }
+
+    /** Leaves out failed and refused requests, which end early. */
+    private static DoubleSummaryStatistics countsOf(CallNode node, CallNode.Side side) {
+        double[] calls = node.callsPerParent(side);
+        List<NodeCalls> parents = node.parent().visits(side);
+        return IntStream.range(0, calls.length)
+                .filter(i -> parents.get(i).request().details().cause().isEmpty())
+                .mapToDouble(i -> calls[i])
+                .summaryStatistics();
+    }
+}
