@@ -38,6 +38,9 @@ export interface Diagnosis {
     adjustedCount?: number;
     /** Whether the trace is only a call or a connection, which nobody asked for. */
     background?: boolean;
+    /** With the hint `jobs=true`: whether the root is an internal span outside a browser, and whether a scheduler made it. */
+    internal?: boolean;
+    scheduled?: boolean;
   };
   /** Present only if the request failed, was refused or was cancelled. */
   cause?: ErrorOrigin;

@@ -78,13 +78,24 @@ export async function* search(request: SearchRequest, signal: AbortSignal): Asyn
   if (streams) {
     const found = new Map<string, FoundTrace>();
     let last: SearchAnswer = {};
+    // The final result may leave out earlier traces. It comes in one or more messages with the same progress.
+    const final = new Map<string, FoundTrace>();
     try {
       const message = { Query: query, Limit: limit, start: range.start, end: range.end, page };
-      for await (last of stream<SearchAnswer>('Search', message, signal)) {
-        stamped(last, askedAt).traces?.forEach((trace) => found.set(trace.traceID, trace));
+      for await (const part of stream<SearchAnswer>('Search', message, signal)) {
+        if (JSON.stringify(part.metrics) !== JSON.stringify(last.metrics)) {
+          final.clear();
+        }
+        last = stamped(part, askedAt);
+        for (const trace of last.traces ?? []) {
+          found.set(trace.traceID, trace);
+          // A trace that an earlier message had takes its place in the final order.
+          final.delete(trace.traceID);
+          final.set(trace.traceID, trace);
+        }
         yield { traces: [...found.values()], metrics: last.metrics };
       }
-      yield last; // the final result; other traces may have replaced some earlier ones
+      yield { ...last, traces: [...final.values()].slice(-limit) };
       return;
     } catch (failure) {
       if (!cannotStream(failure)) {

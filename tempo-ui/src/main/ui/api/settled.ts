@@ -32,7 +32,7 @@ function askSettled(): Promise<Settled | undefined> {
 /** All counts of a page wait for this request, so it is sent while the code of the page is still loading. */
 export function askSettledAhead(): void {
   const { p = '', incident } = currentView();
-  if (!incident && !['trace', 'compare', 'live', 'status'].includes(p)) {
+  if (!incident && !['trace', 'compare', 'status'].includes(p)) {
     void askSettled();
   }
 }

@@ -1,9 +1,10 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
+import type { Incident } from '../api/incidents';
 
 import { labelOf, stepOf, type Exemplar, type Series, type Unit } from '../api/metrics';
 import type { Release } from '../api/releases';
 import { textOf, visible } from '../api/values';
-import { settledSteps, type Range } from '../state/range';
+import { settledSteps, wholeSteps, type Range } from '../state/range';
 import { Store, useStore } from '../state/store';
 import { change, linkTo, show } from '../state/url';
 import { hueAt, paletteOf, type Colour } from './colour';
@@ -24,6 +25,8 @@ interface Props {
   /** The legend's values for the whole range, by series name. If absent, the legend shows the latest step. */
   totals?: Record<string, string>;
   releases?: Release[];
+  /** Each gets a bar below the chart. */
+  incidents?: Incident[];
   onZoom?(range: Range): void;
 }
 
@@ -60,6 +63,7 @@ export function Chart({
   height = 190,
   totals,
   releases = [],
+  incidents = [],
   onZoom = zoom,
 }: Props) {
   const { element, width } = useWidth<HTMLDivElement>();
@@ -75,6 +79,7 @@ export function Chart({
     const whole = [...series]
       .sort((a, b) => (areQuantiles ? Number(labelOf(a, 'p')) - Number(labelOf(b, 'p')) : 0))
       .map((one, i) => lineOf(one, i, range, hue))
+      .map((line) => (unit === 'per second' ? withoutPartialSteps(line, range) : line))
       .sort((a, b) => (areQuantiles ? 0 : mean(b) - mean(a)));
     const settled = whole.map((line) => withoutArriving(line, range));
     // The first spans of a new server are shown at once.
@@ -240,6 +245,16 @@ export function Chart({
                 )}
               </g>
             ))}
+            {incidents.map(({ startUnixMs, endUnixMs, text }) => {
+              const [from, to] = [x(Math.max(start, startUnixMs)), x(Math.min(end, endUnixMs))];
+              return (
+                to > from && (
+                  <rect class="period" x={from} width={to - from} y={height - BOTTOM + 2} height={4} rx={2}>
+                    <title>{visible(text)}</title>
+                  </rect>
+                )
+              );
+            })}
             <ReleaseMarks
               releases={releases}
               x={x}
@@ -365,6 +380,12 @@ function lineOf(series: Series, index: number, range: Range, hue: (service: stri
     values: samples.map(({ value }) => (quantile ? Number(value) || NaN : Number(value ?? 0))),
     exemplars: (series.exemplars ?? []).filter(({ timestampMs }) => Number(timestampMs) >= start),
   };
+}
+
+/** One event in a step of a second would look like a high rate, so the steps that the range cuts are left out. */
+function withoutPartialSteps(line: Line, range: Range): Line {
+  const whole = wholeSteps(line.times, 1000 * range.start, line.step);
+  return { ...line, times: line.times.slice(...whole), values: line.values.slice(...whole) };
 }
 
 /** A rate would plunge in the steps whose spans are still arriving, as if an outage had ended. */

@@ -31,12 +31,12 @@ export function Failure({ origin, label }: { origin: ErrorOrigin; label?: string
 }
 
 /** The label of a trace's cause or first error. */
-export function outcomeLabel({ outcome, rootStatusCode }: Diagnosis): string | undefined {
+export function outcomeLabel({ outcome }: Diagnosis): string | undefined {
   return (
     outcome &&
     {
       failed: undefined,
-      refused: rootStatusCode === 404 ? 'Not found' : 'Refused',
+      refused: 'Refused',
       cancelled: 'Cancelled',
       handled: 'Handled',
       undecided: 'Effect unknown',

@@ -22,6 +22,18 @@ export function Service({ name }: { name: string }) {
   );
 }
 
+const STATEMENT = /^\(*(select|insert|update|delete|merge|upsert|with|call|exec)\b.*\b(from|into|set|\w+ ?\()/i;
+
+/** The name of an operation, an SQL statement in monospace, and what it calls. */
+export function Operation({ name, peer }: { name: string; peer?: string }) {
+  return (
+    <>
+      {STATEMENT.test(name) ? <code class="statement">{visible(name)}</code> : visible(name)}
+      {peer && <span class="peer">{visible(` to ${peer}`)}</span>}
+    </>
+  );
+}
+
 export function Copy({
   text,
   label,

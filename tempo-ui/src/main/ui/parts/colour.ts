@@ -10,7 +10,7 @@ export interface Colour {
 const HUES = [255, 150, 75, 310, 200, 115, 345];
 const COLOURS = 2 * HUES.length;
 
-/** By the FNV-1a hash of the name alone, so that all browsers agree. */
+/** By the FNV-1a hash of the name alone, so that browsers mostly agree. */
 function indexOf(service: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < service.length; i++) {
@@ -19,20 +19,33 @@ function indexOf(service: string): number {
   return hash % COLOURS;
 }
 
+/** The colours of the first services that the page has shown. */
+const taken = new Map<string, number>();
+
+/** The colour of a name, or a free one if another service has it. When none is free, colours repeat. */
+function colourOf(service: string): number {
+  if (!taken.has(service) && taken.size < COLOURS) {
+    const used = new Set(taken.values());
+    const next = [...Array(COLOURS).keys()].map((step) => (indexOf(service) + step) % COLOURS);
+    taken.set(service, next.find((index) => !used.has(index))!);
+  }
+  return taken.get(service) ?? indexOf(service);
+}
+
 /** A service's colour. It is the same in all views. */
 export function hue(service: string): Colour {
-  return hueAt(indexOf(service));
+  return hueAt(colourOf(service));
 }
 
 /** Like `hue`, for services that one picture must tell apart: those whose colour is taken get a free one. */
 export function paletteOf(services: string[]): typeof hue {
-  const owners = new Map([...services].sort().map((service) => [indexOf(service), service]));
+  const owners = new Map([...services].sort().map((service) => [colourOf(service), service]));
   const free = [...Array(COLOURS).keys()].filter((index) => !owners.has(index));
   const displaced = [...new Set(services)]
     .sort()
-    .filter((service) => owners.get(indexOf(service)) !== service)
+    .filter((service) => owners.get(colourOf(service)) !== service)
     .slice(0, free.length);
-  return (service) => hueAt(free[displaced.indexOf(service)] ?? indexOf(service));
+  return (service) => hueAt(free[displaced.indexOf(service)] ?? colourOf(service));
 }
 
 /** The colours of services in a part of the page. */

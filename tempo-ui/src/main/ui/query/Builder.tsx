@@ -28,6 +28,8 @@ interface Props {
   query: string;
   /** Whether a page has made the query, so that its conditions mean little to the user. */
   isLabelled: boolean;
+  /** Whether the filters that are not set are behind a button on wide screens too. */
+  isFolded: boolean;
   range: () => Range;
   onRun(query: string): void;
 }
@@ -40,7 +42,7 @@ const OUTCOMES = ['failed', 'refused', 'cancelled', 'ok'].map((word) => `"${word
  * Edits a query that is a list of conditions. Four common ones have a field, which stays in its place when it is set.
  * The others follow as chips.
  */
-export function Builder({ query, isLabelled, range, onRun }: Props) {
+export function Builder({ query, isLabelled, isFolded, range, onRun }: Props) {
   const [open, setOpen] = useState(false);
   const stages = stagesOf(query);
   const { stage, excluded, rest } = splitExclusion(stages.spans);
@@ -86,7 +88,7 @@ export function Builder({ query, isLabelled, range, onRun }: Props) {
     </span>
   );
   return (
-    <div class={open ? 'builder' : 'builder closed'} role="group" aria-label="Conditions">
+    <div class={`builder${open ? '' : ' closed'}${isFolded ? ' folded' : ''}`} role="group" aria-label="Conditions">
       <button type="button" class="quiet narrow" aria-expanded={open} onClick={() => setOpen(!open)}>
         Filters
       </button>

@@ -1,23 +1,24 @@
-import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import { ApiError } from '../api/client';
-import { interpret, type Interpretation } from '../api/text';
+import type { Interpretation } from '../api/text';
 import { visible } from '../api/values';
 import { ClockNote } from '../parts/ClockNote';
 import { later } from '../parts/later';
 import { Problem } from '../parts/Parts';
 import { Working } from '../parts/Working';
+import { typedIn } from '../state/chosen';
 import { useNotes } from '../state/partial';
 import { rangeOf } from '../state/range';
 import { change, currentView, show, type View } from '../state/url';
 import { Builder } from './Builder';
-import { filterOf } from './conditions';
+import { conditionText, filterOf, splitExclusion } from './conditions';
 import { useCorrection, useMistake } from './mistake';
 import { QueryBox } from './QueryBox';
 import { QueryChip } from './QueryChip';
 import { RangeField } from './RangeField';
-import { isPlain } from './typed';
+import { translate } from './translate';
+import { isPlain, retyped } from './typed';
 import { withWordsFunction } from './words';
 
 const Library = later(() => import('./Library').then((menu) => menu.Library));
@@ -27,20 +28,17 @@ interface Props {
   action: string;
   /** The view's error, if the view lets this field show it beside the offending part of the query. */
   failure?: unknown;
-  /** Whether the view has no selectable time range. */
-  timeless?: boolean;
   onAgain(): void;
-  /** More controls, before the button. */
-  children?: ComponentChildren;
 }
 
 /** The query and time range of a view. */
-export function QueryBar({ view, action, failure, timeless = false, onAgain, children }: Props) {
+export function QueryBar({ view, action, failure, onAgain }: Props) {
   const query = view.q ?? '';
-  const [draft, setDraft] = useState(query);
-  useLayoutEffect(() => setDraft(query), [query]);
+  const text = typedIn(view);
+  const [draft, setDraft] = useState(text);
+  useLayoutEffect(() => setDraft(text), [text]);
   const [edited, setEdited] = useState<string>();
-  const isChip = Boolean(query && view.label) && draft === query && edited !== query;
+  const isChip = Boolean(query && view.label) && draft === text && edited !== query;
   const refused = failure instanceof ApiError && failure.type === 'invalid-query' && draft === query;
   const mistake = useMistake(draft, refused);
   const [runs, setRuns] = useState(0);
@@ -52,13 +50,28 @@ export function QueryBar({ view, action, failure, timeless = false, onAgain, chi
   const [notInterpreted, setNotInterpreted] = useState<unknown>();
   const interpreting = useRef<AbortController>();
   useEffect(() => () => interpreting.current?.abort(), []);
-  const runQuery = (q: string) => {
-    setDraft(q);
-    if (q === (currentView().q ?? '')) {
-      setRuns(runs + 1);
-      onAgain();
-    } else {
-      change({ q, limit: undefined });
+  const runQuery = (q: string, typed = q) => {
+    setDraft(typed);
+    const now = currentView();
+    const parameters = { q, typed: typed === q ? undefined : typed };
+    if (q !== (now.q ?? '')) {
+      change({ ...parameters, limit: undefined });
+      return;
+    }
+    if (typed !== typedIn(now)) {
+      change(parameters, true);
+    }
+    setRuns(runs + 1);
+    onAgain();
+  };
+  // A filter is added to the typed text, provided that the text then means the same as the query.
+  const applyFilter = async (q: string) => {
+    const typed = q && (query === '' || isPlain(text)) ? retyped(text, query, q) : undefined;
+    interpreting.current?.abort();
+    const { signal } = (interpreting.current = new AbortController());
+    const meaning = typed ? await translate(typed, range(), signal).catch(() => undefined) : undefined;
+    if (!signal.aborted) {
+      runQuery(q, meaning && isSame(meaning.query, q) ? typed : q);
     }
   };
   const run = async (typed: string) => {
@@ -70,12 +83,12 @@ export function QueryBar({ view, action, failure, timeless = false, onAgain, chi
     }
     const { signal } = (interpreting.current = new AbortController());
     try {
-      const answer = await interpret(typed, range(), signal);
+      const answer = await translate(typed, range(), signal);
       setMeant(answer);
       if (answer.traceID) {
         show({ p: 'trace', id: answer.traceID });
       } else {
-        runQuery(answer.query);
+        runQuery(answer.query, typed.trim());
       }
     } catch (reason) {
       if (!signal.aborted) {
@@ -102,8 +115,7 @@ export function QueryBar({ view, action, failure, timeless = false, onAgain, chi
             )}
             <Library query={draft} onRun={run} />
           </div>
-          {!timeless && <RangeField view={view} />}
-          {children}
+          <RangeField view={view} />
           <button type="button" class="main run" onClick={() => run(draft)}>
             {action}
           </button>
@@ -119,7 +131,12 @@ export function QueryBar({ view, action, failure, timeless = false, onAgain, chi
           </p>
         )}
         {(!mistake || filterOf(query)) && (
-          <Builder isLabelled={isChip} query={filterOf(draft) ? draft : query} range={range} onRun={run} />
+          <Builder isLabelled={isChip} isFolded={action !== 'Search'} query={draft && filterOf(draft) ? draft : query} range={range} onRun={applyFilter} />
+        )}
+        {text !== query && (
+          <code class="translation" title={visible(query)}>
+            {visible(query)}
+          </code>
         )}
       </section>
       <Working />
@@ -132,4 +149,13 @@ export function QueryBar({ view, action, failure, timeless = false, onAgain, chi
       {failure !== undefined && !mistake && <Problem failure={failure} />}
     </>
   );
+}
+
+/** Whether two queries have the same conditions, in any order. */
+function isSame(a: string, b: string): boolean {
+  const [first, second] = [a, b].map((query) => {
+    const { stage, rest } = splitExclusion(query);
+    return `${stage} ${filterOf(rest)?.map(conditionText).sort() ?? rest}`;
+  });
+  return first === second;
 }

@@ -44,7 +44,7 @@ export function sidesOf(view: View, range: Range): Sides | undefined {
     case 'before': {
       const baseline = selectedRange({ selstart: view.basestart, selend: view.baseend });
       if (part && baseline) {
-        return { current: { query, range: part }, baseline: { query, range: baseline } };
+        return { current: { query, range: part }, baseline: { query, range: baseline }, areRuns: view.runs === 'true' };
       }
       const now = part && part.start > range.start ? part : latestOf(range);
       return { current: { query, range: now }, baseline: { query, range: { start: range.start, end: now.start } } };

@@ -1,5 +1,7 @@
 import { fieldName } from '../api/fields';
-import type { Condition } from './conditions';
+import { conditionText, filterOf, splitExclusion, type Condition } from './conditions';
+import { stagesOf, written } from './stages';
+import { wordsOf } from './tokens';
 import { plain } from './words';
 
 const VALID_FIELD =
@@ -9,6 +11,7 @@ const SHORT_NAMES = new Map([
   ['service.name', 'resource.service.name'],
   ['operation', 'name'],
 ]);
+const TRACEQL = /^[\s(]*\{(?!\s*"[^"]*"\s*:)/;
 const NUMBER = /^-?(\d+\.?\d*|\.\d+)$/;
 const CONSTANT = /^(-?(\d+\.?\d*|\.\d+)(e\d+)?|(\d[\d.]*(ns|us|µs|ms|s|m|h|d|w|y))+|true|false|nil|minInt|maxInt)$/;
 
@@ -49,5 +52,50 @@ function literalFor(field: string, operator: string, value: string): string {
 
 /** Whether a text is something else than TraceQL, such as words or a line of JSON, which the server has to interpret. */
 export function isPlain(typed: string): boolean {
-  return typed.trim() !== '' && !/^[\s(]*\{(?!\s*"[^"]*"\s*:)/.test(typed);
+  return typed.trim() !== '' && (!TRACEQL.test(typed) || splitTyped(typed).traceQl !== '');
+}
+
+/** Splits a text into the TraceQL that it begins with, and words after it. Without such words, all is `text`. */
+export function splitTyped(typed: string): { traceQl: string; text: string } {
+  const tokens = wordsOf(typed);
+  const last = tokens.findLast(({ text }) => text === '}' || text === ')');
+  const [traceQl, text] = [typed.slice(0, last?.to ?? 0), typed.slice(last?.to ?? 0)];
+  const count = (bracket: string) => tokens.filter((token) => token.text === bracket).length;
+  const isSplit =
+    TRACEQL.test(traceQl) &&
+    count('{') === count('}') &&
+    /^\s+(?!(with|by)\b)(-?[\p{L}"/]|\d)[^{(]*$/u.test(text) &&
+    !/^\s+(and|or)\s*$/i.test(text);
+  return isSplit ? { traceQl: traceQl.trim(), text: text.trim() } : { traceQl: '', text: typed };
+}
+
+/** Narrows a query to the traces that another one finds too. */
+export function withTracesOf(query: string, other: string): string {
+  const stages = stagesOf(query);
+  const grouped = (spans: string) => (filterOf(spans) ? spans : `(${spans})`);
+  const { stage, rest } = splitExclusion(other);
+  const wanted = [stages.spans, rest].filter((spans) => !/^(\{\s*\})?$/.test(spans));
+  const both = wanted.length > 1 ? wanted.map(grouped).join(' && ') : wanted[0];
+  return written({ ...stages, spans: [stage, both].filter(Boolean).join(' | ') });
+}
+
+/**
+ * A typed text with the conditions that a filter has added or removed; undefined if it cannot be edited so.
+ *
+ * @param before the query that the text stands for
+ */
+export function retyped(typed: string, before: string, after: string): string | undefined {
+  const [old, next] = [before, after].map((query) => filterOf(splitExclusion(query).rest));
+  if (!old || !next) {
+    return undefined;
+  }
+  const lacking = (some: Condition[], others: Condition[]) =>
+    some.filter((one) => !others.some((other) => conditionText(other) === conditionText(one))).map(asTyped);
+  const removed = lacking(old, next).reduce((text, one) => text.replace(` ${one} `, ' '), ` ${typed} `);
+  return [removed.trim(), ...lacking(next, old)].join(' ').trim();
+}
+
+function asTyped({ field, operator, value }: Condition): string {
+  const short = [...SHORT_NAMES].find(([, full]) => full === field)?.[0] ?? field;
+  return short + operator + value.replace(/^"([a-z][\w.-]*)"$/i, '$1');
 }

@@ -1,6 +1,7 @@
 // A link on a page often leads to a query or a time range that the page has made, such as those of an incident's
 // example. On another tab these would find little or nothing. So the address remembers what the user chose, in
-// `ownq` and `owntime`, for as long as it differs from what the page shows.
+// `ownq` and `owntime`, for as long as it differs from what the page shows. `typed` is the text that the chosen query
+// was translated from.
 
 import type { View } from './view';
 
@@ -10,10 +11,11 @@ export const DEFAULT_SINCE = '1h';
 const NO_QUERY = '{ }';
 
 /** The query and time range that the user chose. */
-export function chosenIn({ q, since, start, end, ownq, owntime }: View): View {
+export function chosenIn({ q, since, start, end, ownq, owntime, typed }: View): View {
   const [, from, to] = /^(\d+)-(\d+)$/.exec(owntime ?? '') ?? [];
   return {
     q: ownq === NO_QUERY ? undefined : (ownq ?? q),
+    typed,
     ...(!owntime
       ? { since, start, end }
       : from
@@ -34,6 +36,7 @@ export function following(current: View, next: View): View {
       : next.label === current.label
         ? undefined
         : next.label,
+    typed: chosen.typed,
     ownq: isSame(next, chosen) ? undefined : chosen.q || NO_QUERY,
     owntime: timeOf(next) === timeOf(chosen) ? undefined : timeOf(chosen),
   };
@@ -43,10 +46,15 @@ export function following(current: View, next: View): View {
 export function choosing(current: View, parameters: View): View {
   return {
     ...current,
-    ...('q' in parameters && { ownq: undefined, label: undefined }),
+    ...('q' in parameters && { ownq: undefined, label: undefined, typed: undefined }),
     ...(('since' in parameters || 'start' in parameters) && { owntime: undefined }),
     ...parameters,
   };
+}
+
+/** The text of the query field: what the user typed, unless a link has led to another query. */
+export function typedIn({ q = '', typed, ownq }: View): string {
+  return typed && q && !ownq ? typed : q;
 }
 
 function timeOf({ since, start, end }: View): string {

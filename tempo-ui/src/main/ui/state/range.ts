@@ -64,3 +64,13 @@ export function settledSteps(ends: number[], { start, end: last }: Range): numbe
   const first = ends.findIndex((end, i) => end - settled > MOST_ARRIVING * (end - (ends[i - 1] ?? start)));
   return first < 0 ? ends.length : first;
 }
+
+/**
+ * The first and the end index of the steps that a range does not cut, or of all if it has fewer than three.
+ *
+ * @param ends the ends of the steps, in the unit of `start` and `step`
+ */
+export function wholeSteps(ends: number[], start: number, step: number): [number, number] {
+  const isCut = (i: number) => ends.length > 2 && ends[i]! - (ends[i - 1] ?? start) < step;
+  return [Number(isCut(0)), ends.length - Number(isCut(ends.length - 1))];
+}

@@ -10,12 +10,10 @@ export interface Settings {
   /** The width of a span's details in pixels; 0 for the default. */
   panel: number;
   letters: 'on' | 'off';
-  /** Whether the tab Search opens with the switch Live on. */
-  live: boolean;
 }
 
 const KEY = 'tempo-settings';
-const DEFAULTS: Settings = { theme: 'system', zone: 'local', nanos: false, panel: 0, letters: 'on', live: false };
+const DEFAULTS: Settings = { theme: 'system', zone: 'local', nanos: false, panel: 0, letters: 'on' };
 const settings = new Store(load());
 
 function load(): Settings {

@@ -3,6 +3,7 @@ import { ownAttributes } from './framework';
 import { runsTool, TOOL_NAME, usageOf, type Usage } from './genAi';
 import { after, ERROR, nameOf, type Trace } from './model';
 import type { Details } from './otlp';
+import { statementOf, summarizes } from './statements';
 
 /** The data that a waterfall row shows in addition to the outline. */
 export interface Annotation {
@@ -42,6 +43,7 @@ export function annotationsOf(trace: Trace, detailsOf: (place: number) => Detail
   // The tokens of all spans from a position on.
   const inputFrom = new Float64Array(trace.count + 1);
   const outputFrom = new Float64Array(trace.count + 1);
+  const lastFailure = new Map<string, number>();
   for (let place = trace.count - 1; place >= 0; place--) {
     const details = detailsOf(place);
     const isTool = details !== undefined && runsTool(details.attributes);
@@ -57,7 +59,12 @@ export function annotationsOf(trace: Trace, detailsOf: (place: number) => Detail
     const failure = trace.status[place] === ERROR ? oneLine(messageOf(details)) : '';
     const about = oneLine(aboutOf(details, nameOf(trace, place)));
     const events = details.events.slice(0, MOST_EVENTS).map((event) => ({ name: event.name, after: event.after }));
-    spans[place] = { about, failure, events };
+    // Spans that pass an error on often repeat its message. Only the row in which it began has it.
+    const isPassedOn = (lastFailure.get(failure) ?? Infinity) < end;
+    if (failure) {
+      lastFailure.set(failure, place);
+    }
+    spans[place] = { about, failure: isPassedOn ? '' : failure, events };
     genAi.tools += Number(isTool);
     if ((model ?? input ?? output) !== undefined && counted >= end) {
       counted = place;
@@ -92,11 +99,14 @@ function aboutOf({ attributes }: Details, name: string): string {
     (path && (query ? `${path}?${query.replace(/^\?/, '')}` : path)) ??
     first('url.full', 'http.url')?.replace(/^https?:\/\//, '') ??
     first('http.target', 'http.route', 'messaging.destination.name', ...TOOL_NAME, 'server.address');
+  // The row has the statement in place of such a name, and the details have its values.
+  const statement = statementOf(attributes);
+  const isLabel = statement !== undefined && summarizes(name, statement);
   const tokens = (input ?? output) === undefined ? '' : `${input ?? '?'} → ${output ?? '?'} tokens`;
   const own = ownAttributes(name, attributes).map(({ key, value }) => `${key}=${textOf(value)}`);
   return [
     first('http.response.status_code', 'http.status_code'),
-    target && !name.includes(target) && target,
+    target && !name.includes(target) && !isLabel && target,
     tokens,
     ...own,
   ]

@@ -1,3 +1,5 @@
+import { summarizes } from './statements';
+
 /**
  * The spans of a trace as columns. The i-th entry of each belongs to the span at position ("place") i: a span precedes
  * its descendants, and siblings are sorted by start time. A parent that has not been received also has a position.
@@ -147,6 +149,12 @@ export function errorsIn({ status }: Trace): Int32Array {
 /** What tells a span's work from that of others in its service: its statement, or else its name. */
 export function operationOf(trace: Trace, place: number): string {
   return trace.texts[trace.operation[place]!] ?? '';
+}
+
+/** What a span's row is called: its statement, if its name is only a driver's summary such as `SELECT db.orders`. */
+export function labelOf(trace: Trace, place: number): string {
+  const [name, operation] = [nameOf(trace, place), operationOf(trace, place)];
+  return name && summarizes(name, operation) ? operation : name;
 }
 
 /** The operations that a run repeats. Statements say most, and come first. */

@@ -22,3 +22,9 @@ export function statementOf(attributes: Attribute[]): string | undefined {
         .trim()
     : undefined;
 }
+
+/** Whether a span's name begins with the verb of its statement, as the names that drivers make do. */
+export function summarizes(name: string, statement: string): boolean {
+  const verb = SQL.exec(statement)?.[1];
+  return verb !== undefined && name.split(' ')[0] === verb.toUpperCase();
+}

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import type { CallFigures, CallNode, Changes } from '../../api/changes';
 import { visible } from '../../api/values';
 import { amount, count, duration, signed } from '../../parts/format';
-import { Service } from '../../parts/Parts';
+import { Operation, Service } from '../../parts/Parts';
 import { isWorse } from './Findings';
 
 const DEEPEST = 12;
@@ -36,7 +36,7 @@ export function CallTree({ changes: { tree, findings, omittedNodes } }: { change
             <th scope="col">Operation</th>
             <th scope="col">Calls</th>
             <th scope="col">Self time</th>
-            <th scope="col">Errors</th>
+            <th scope="col">Failed or refused</th>
             <th scope="col" class="delta">
               Change of self time
             </th>
@@ -63,9 +63,9 @@ export function CallTree({ changes: { tree, findings, omittedNodes } }: { change
                       </button>
                     )}
                     <Service name={node.service || 'unnamed'} />{' '}
-                    {visible(node.peer ? `${node.operation} to ${node.peer}` : node.operation)}
+                    <Operation name={node.operation} peer={node.peer} />
                     {node.depth === 0 && (
-                      <span class="hint">{` ${node.baseline?.requests ?? 0} → ${count(node.current?.requests ?? 0, 'trace')} in the sample`}</span>
+                      <span class="hint">{` ${node.baseline?.requests ?? 0} → ${count(node.current?.requests ?? 0, 'request')} in the sample`}</span>
                     )}
                   </th>
                   <Both node={node} text={({ calls }) => String(Number(calls.toPrecision(calls < 10 ? 2 : 3)))} />

@@ -72,7 +72,7 @@ function Card({ difference, view: { since, start, end } }: { difference: Attribu
       title={withoutScope(field)}
       mark={evidence < LEAST_EVIDENCE ? 'may be chance' : undefined}
       notes={[
-        `${operation.service} ${shortened(operation.operation, 48)} · its own sample of ${selected.toLocaleString('en')} against ${count(others, 'span')}`,
+        `${operation.service} ${shortened(operation.operation, 48)} · ${selected.toLocaleString('en')} current and ${others.toLocaleString('en')} baseline spans`,
         ...(likewise.length > 0
           ? [
               `Likewise ${likewise.slice(0, MOST_DUPLICATES).join(', ')}${likewise.length > MOST_DUPLICATES ? `, and ${likewise.length - MOST_DUPLICATES} more` : ''}`,

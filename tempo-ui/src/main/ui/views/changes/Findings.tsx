@@ -1,8 +1,11 @@
+import type { ComponentChildren } from 'preact';
+
 import { useState } from 'preact/hooks';
 
 import type { CallNode, Changes, Finding, Sides } from '../../api/changes';
 import { visible } from '../../api/values';
 import { amount, count, shortened } from '../../parts/format';
+import { Operation, Service } from '../../parts/Parts';
 import { linkTo } from '../../state/url';
 import { folded } from './consequences';
 
@@ -47,17 +50,18 @@ export function Findings({
     <>
       <ol class="findings">
         {shown.map(({ finding, consequences }) => {
-          const { kind, text, message, query, example, baselineExample, shared, usual } = finding;
+          const { kind, message, query, example, baselineExample, shared, usual } = finding;
           const calls = finding.nodes.flatMap((id) => nodes.get(id) ?? []);
           const routes = [...new Set(calls.filter(({ depth }) => depth > 0).map((node) => rootOf(node).operation))];
           // A call that is no longer made has traces only in the baseline.
           const { range } = calls.length > 0 && calls.every(({ current }) => !current) ? sides.baseline : sides.current;
+          // A link to one of many equal calls would unfold them all.
+          const span = kind === 'more_calls' ? undefined : example?.spanID;
           const times = { start: String(range.start), end: String(range.end) };
           return (
             <li class={isWorse(finding) ? 'worse' : 'better'}>
               <span class="kind">{usual ? 'Not new' : KINDS[kind]}</span>
-              <b>
-                {visible(text)}{' '}
+              <Sentence finding={finding} node={calls[0]}>
                 {routes.length > 0 && (
                   <small class="hint">
                     {visible(
@@ -65,10 +69,10 @@ export function Findings({
                     )}
                   </small>
                 )}
-              </b>
+              </Sentence>
               <span class="links">
                 {example && (
-                  <a href={linkTo({ ...times, q: query, p: 'trace', id: example.traceID, span: example.spanID })}>
+                  <a href={linkTo({ ...times, q: query, p: 'trace', id: example.traceID, span })}>
                     Example
                   </a>
                 )}
@@ -110,7 +114,7 @@ export function Findings({
                 <details class="shared">
                   <summary>{count(consequences.length, 'consequence')}</summary>
                   {consequences.map((one) => (
-                    <p>{visible(one.text)}</p>
+                    <p><Sentence finding={one} node={nodes.get(one.nodes[0] ?? -1)} /></p>
                   ))}
                 </details>
               )}
@@ -124,6 +128,22 @@ export function Findings({
       {findings.length > shown.length && (
         <button type="button" onClick={() => setWhole(true)}>{`Show ${findings.length - shown.length} more`}</button>
       )}
+    </>
+  );
+}
+
+/** The text of a finding in two columns: the operation of its node, and the figures. */
+function Sentence({ finding: { text }, node, children }: { finding: Finding; node: CallNode | undefined; children?: ComponentChildren }) {
+  const name = node && `${`${node.service} ${node.operation}`.trim()}${node.peer && ` to ${node.peer}`}: `;
+  // A very large tree may lack the node.
+  return !node || !text.startsWith(name!) ? (
+    <span class="subject">{visible(text)}</span>
+  ) : (
+    <>
+      <span class="subject">
+        <Service name={node.service || 'unnamed'} /> <Operation name={node.operation} peer={node.peer} /> {children}
+      </span>
+      <b class="amounts">{visible(text.slice(name!.length).replaceAll('; ', '\n'))}</b>
     </>
   );
 }

@@ -23,7 +23,7 @@ const BASELINES: Record<Against, string> = {
   rest: 'the rest',
   version: 'another version',
 };
-const WHOLE_TIME = { selstart: undefined, selend: undefined, basestart: undefined, baseend: undefined };
+const WHOLE_TIME = { selstart: undefined, selend: undefined, basestart: undefined, baseend: undefined, runs: undefined };
 
 /** Chooses the two sides. */
 export function SideChoice({
@@ -71,7 +71,7 @@ export function comparingRuns({ previous, last }: Restart, { end }: Range): View
     Math.min(previous, last - 2),
     last - 1,
   ].map(String);
-  return { against: 'before', selstart, selend, basestart, baseend };
+  return { against: 'before', selstart, selend, basestart, baseend, runs: 'true' };
 }
 
 export function isOfRuns({ selstart, basestart }: View, restart: Restart | undefined): boolean {
@@ -103,7 +103,7 @@ function Times({
       : []),
     ...incidents.map((one) => ({
       text: `${INCIDENT_KINDS[one.kind]} in ${one.service || 'all services'}, ${periodOf(one)}`,
-      to: comparing(one),
+      to: { ...comparing(one), runs: undefined },
     })),
   ];
   const chosen = choices.findIndex(({ to }) => to.selstart === view.selstart && view.basestart !== undefined);

@@ -19,7 +19,7 @@ import { CallTree } from './CallTree';
 import { DifferingAttributes } from './DifferingAttributes';
 import { Findings } from './Findings';
 import { lastRestart, type Restart } from './runs';
-import { comparingRuns, isOfRuns, parametersOf, SideChoice } from './SideChoice';
+import { comparingRuns, parametersOf, SideChoice } from './SideChoice';
 import { SidesChart } from './SidesChart';
 import { isComparable, useAttributes } from './useAttributes';
 
@@ -127,10 +127,7 @@ function Comparison({
   const incident = incidents.find((one) => String(one.compared?.start) === view.selstart);
   const isElsewhere = ({ service, kind }: { service: string; kind: string }) =>
     Number(service !== incident?.service) + Number(kind !== incident?.kind);
-  // How often a developer has sent each request in a run says nothing about the code.
-  const isOnlyRate = ({ text }: { text: string }) => isOfRuns(view, restart) && /^[^;]* requests a \w+$/.test(text);
-  const findings = (value?.changes.findings ?? [])
-    .filter((one) => !isOnlyRate(one))
+  const findings = [...(value?.changes.findings ?? [])]
     .sort((a, b) => (incident ? isElsewhere(a) - isElsewhere(b) : 0));
   const hasBothSides = value && isComparable(value.changes);
   // Whoever asks what sets some errors apart knows the errors already, and the findings would only repeat them.
@@ -152,7 +149,6 @@ function Comparison({
             <SideSummary look="selected" name="Current" figures={value.changes.current} />
             <SideSummary look="others" name="Baseline" figures={value.changes.baseline} />
           </div>
-          <p class="hint">Traces include background work, which Search does not count as requests.</p>
           {leadsWithAttributes && attributes}
           {(hasBothSides || value.changes.findings.length > 0) && (
             <Findings changes={{ ...value.changes, findings }} sides={value.sides} />
@@ -195,8 +191,8 @@ function SideSummary({
       <span>
         <b>{name}</b>{' '}
         {sample.traces === 0
-          ? 'no traces'
-          : `${amount(failedShare, 'share')} failed of ${about(sample.sampled, count(sample.total, 'trace'))} · median ${duration(1e6 * medianMs)} · p95 ${duration(1e6 * p95Ms)}`}
+          ? 'no requests'
+          : `${amount(failedShare, 'share')} failed of ${about(sample.sampled, count(sample.total, 'request'))} · median ${duration(1e6 * medianMs)} · p95 ${duration(1e6 * p95Ms)}`}
       </span>
     </p>
   );

@@ -24,6 +24,9 @@ const OUTCOME =
   /^(span:|trace:)?(status|statusMessage|childCount)$|status_code|^span\.(error|exception|http\.response)\b|^event[:.]/;
 /** Fields that differ between any two times or processes, and those that the tree of calls shows. */
 const INCIDENTAL = /\b(thread\.(id|name)|pid|parent_pid|port)$|^instrumentation[:.]|^(trace:)?root/;
+/** Fields and values that are new with each start of an application. */
+const OF_RUN = /^resource\.(service\.instance\.id|process\.pid|container\.id)$/;
+const UUID = /[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/i;
 /** Of fields that say the same, the first kind that matches leads. Fields outside of the conventions are the user's own. */
 const PREFERRED = [
   /^resource\.service\.version$/,
@@ -39,10 +42,11 @@ export function attributesOf(sides: Sides, { values }: Changes): AttributeDiffer
   const [current, baseline] = [sides.current, sides.baseline].map(({ query }) =>
     wordsOf(query).map(({ text }) => text),
   );
-  return ranked(
+  const differences = ranked(
     values.map((operation) => ({ operation, ...comparisonOf(operation.current, operation.baseline) })),
     current!.filter((word) => !baseline!.includes(word)),
   );
+  return differences.filter(({ field, values }) => !sides.areRuns || !(OF_RUN.test(field) || UUID.test(values[0]!.text)));
 }
 
 /**

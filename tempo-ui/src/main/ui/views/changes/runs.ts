@@ -19,9 +19,15 @@ export interface Restart {
 /** The last restart in a range that was followed by a request; undefined if there is none, or much traffic. */
 export async function lastRestart(spans: string, range: Range, signal: AbortSignal): Promise<Restart | undefined> {
   const fields = [SERVICE, ...PROCESS.map((key) => `resource.${key}`)].join(', ');
-  const query = `${alsoWith(spans, REQUESTS)} | select(${fields})`;
-  const traces = await tracesOf({ query, range, limit: MOST_REQUESTS }, signal);
-  return traces.length < MOST_REQUESTS ? restartIn(traces) : undefined;
+  // A frequent job alone can exceed the limit.
+  for (const requests of [REQUESTS, 'kind = server || kind = consumer']) {
+    const query = `${alsoWith(spans, requests)} | select(${fields})`;
+    const traces = await tracesOf({ query, range, limit: MOST_REQUESTS }, signal);
+    if (traces.length < MOST_REQUESTS) {
+      return restartIn(traces);
+    }
+  }
+  return undefined;
 }
 
 /** Processes whose requests alternate are replicas, and not runs. */
@@ -38,11 +44,14 @@ export function restartIn(traces: FoundTrace[]): Restart | undefined {
       services.set(service, runs.set(process, { first: Math.min(first, at), last: Math.max(last, at) }));
     }
   }
-  return [...services]
+  const restarts = [...services]
     .flatMap(([service, runs]) => {
       const [last, previous, ...earlier] = [...runs.values()].sort((a, b) => b.first - a.first);
       const areInTurn = previous && previous.last < last!.first && earlier.every((run) => run.last <= previous.first);
-      return areInTurn ? [{ service, previous: previous.first, last: last!.first }] : [];
+      return areInTurn ? [{ service, previous: previous.first, ended: previous.last, last: last!.first }] : [];
     })
-    .sort((a, b) => b.last - a.last)[0];
+    .sort((a, b) => b.last - a.last);
+  // Services that were restarted together begin their run with the first request to any of them.
+  const first = restarts.findLast(({ last }) => last > restarts[0]!.ended);
+  return first && { service: first.service, previous: first.previous, last: first.last };
 }

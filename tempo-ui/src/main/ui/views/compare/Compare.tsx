@@ -5,7 +5,7 @@ import type { Diagnosis } from '../../api/cause';
 import { visible } from '../../api/values';
 import { Palette, paletteOf } from '../../parts/colour';
 import { count, duration, shortened, signed, time } from '../../parts/format';
-import { Problem, Service } from '../../parts/Parts';
+import { Operation, Problem, Service } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
 import { change, linkTo, useView } from '../../state/url';
 import { changeOf, type Change, type Comparison } from '../../trace/comparison';
@@ -194,14 +194,18 @@ function Differences({ first, second, both }: { first: OpenTrace; second: OpenTr
     async (signal) => outcomeOf(...(await Promise.all([first.diagnosis(signal), second.diagnosis(signal)]))),
     [both],
   );
+  const [before, after] = [requestTime(first.trace), requestTime(second.trace)];
+  const by = after - before;
+  const isAlike = Math.abs(by) < 0.02 * Math.max(before, after);
   const fields = view.tab === 'fields';
   return (
     <>
       {failure !== undefined && <Problem failure={failure} />}
       <p class="verdict">
         <b>{outcome}</b>
-        {verdictOn(both, requestTime(first.trace), requestTime(second.trace))}
+        {isAlike ? 'Both took about as long.' : `The second took ${duration(Math.abs(by))} ${by > 0 ? 'longer' : 'less'}.`}
       </p>
+      {!isAlike && <Causes both={both} by={by} />}
       <div class="tools">
         <div class="tabs" role="tablist">
           <button type="button" role="tab" aria-selected={!fields} onClick={() => change({ tab: undefined })}>
@@ -289,23 +293,20 @@ function outcomeOf({ cause: before }: Diagnosis, { cause: after }: Diagnosis): s
       : '';
 }
 
-/**
- * Whether the second trace is longer, which operations contribute most, and which changed in the opposite direction.
- */
-function verdictOn({ trace, causes }: Comparison, before: number, after: number): string {
-  const by = after - before;
-  if (Math.abs(by) < 0.02 * Math.max(before, after)) {
-    return 'Both took about as long.';
-  }
-  const named = (longer: boolean) =>
-    causes
-      .filter((cause) => cause.by > 0 === longer && Math.abs(cause.by) > 0.1 * Math.abs(by))
-      .slice(0, 3)
-      .map(
-        (cause) =>
-          `${visible(trace.texts[cause.service] || 'unnamed')} ${visible(shortened(trace.texts[cause.name] ?? '', 100))} (${signed(cause.by)})`,
-      )
-      .join(', ');
-  const [most, against] = [named(by > 0), named(by < 0)];
-  return `The second took ${duration(Math.abs(by))} ${by > 0 ? 'longer' : 'less'}${most && `, mostly because of ${most}`}${against && `, although it spent ${by > 0 ? 'less' : 'more'} time in ${against}`}.`;
+/** The operations that contribute most to a change of the duration, then those that changed in the opposite direction. */
+function Causes({ both: { trace, causes }, by }: { both: Comparison; by: number }) {
+  const largest = (longer: boolean) =>
+    causes.filter((cause) => cause.by > 0 === longer && Math.abs(cause.by) > 0.1 * Math.abs(by)).slice(0, 3);
+  return (
+    <ul class="causes">
+      {[...largest(by > 0), ...largest(by < 0)].map((cause) => (
+        <li>
+          <b class={cause.by > 0 ? 'longer' : 'shorter'}>{signed(cause.by)}</b>
+          <span>
+            <Service name={trace.texts[cause.service] || 'unnamed'} /> <Operation name={shortened(trace.texts[cause.name] ?? '', 160)} />
+          </span>
+        </li>
+      ))}
+    </ul>
+  );
 }

@@ -56,7 +56,7 @@ export function Errors() {
 
 function Totals({ errors }: { errors: ErrorGroups }) {
   const others = {
-    'refused or not found': errors.refusedRequests,
+    'refused (4xx)': errors.refusedRequests,
     cancelled: errors.cancelledRequests,
     'with errors of unknown effect': errors.undecidedRequests,
     'had only handled errors': errors.handledRequests,

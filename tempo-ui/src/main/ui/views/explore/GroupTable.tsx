@@ -66,8 +66,7 @@ export function GroupChoices({ view, by, of, range }: { view: View; by: string; 
         </select>
       </label>
       <p class="hint">
-        A request and its error count in each service that they pass.{' '}
-        <a href={linkTo({ ...times(view), p: 'errors', q: view.q })}>Errors</a> counts them once.
+        A request counts once in each service that serves it.
       </p>
     </header>
   );

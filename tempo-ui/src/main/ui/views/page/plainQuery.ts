@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 
-import { interpret } from '../../api/text';
+import { translate } from '../../query/translate';
 import { isPlain } from '../../query/typed';
 import { rangeOf } from '../../state/range';
 import { change, type View } from '../../state/url';
@@ -13,10 +13,10 @@ export function useTraceQl(view: View): boolean {
   useEffect(() => {
     const control = new AbortController();
     if (!isReady) {
-      interpret(q, rangeOf(view), control.signal).then(
+      translate(q, rangeOf(view), control.signal).then(
         ({ query, traceID }) => {
           setAsItIs(query);
-          change(traceID ? { p: 'trace', id: traceID, q: undefined } : { q: query }, true);
+          change(traceID ? { p: 'trace', id: traceID, q: undefined } : { q: query, typed: q }, true);
         },
         // The page then says what is wrong.
         () => control.signal.aborted || setAsItIs(q),

@@ -18,8 +18,8 @@ export function Clear() {
   const { value: settings } = useAnswer(serverSettings, [tenant], { inBackground: true });
   return settings?.clear && LOOPBACK.test(location.hostname) ? (
     <>
-      <button type="button" class="quiet" title="Delete all traces" onClick={() => setOpen(true)}>
-        Clear
+      <button type="button" class="quiet" onClick={() => setOpen(true)}>
+        Delete all traces
       </button>
       {isOpen && <Confirmation tenant={tenant} onClose={() => setOpen(false)} />}
     </>
@@ -56,7 +56,7 @@ function Confirmation({ tenant, onClose }: { tenant: string | undefined; onClose
       {(failure ?? uncounted) !== undefined && <Problem failure={failure ?? uncounted} />}
       <form method="dialog">
         <button>{progress ? 'Close' : 'Cancel'}</button>{' '}
-        <button type="button" class="main" disabled={!stored || progress !== undefined} onClick={remove}>
+        <button type="button" class="main danger" disabled={!stored || progress !== undefined} onClick={remove}>
           Delete
         </button>{' '}
         <span class="hint" role="status">

@@ -14,13 +14,13 @@ import { pause } from '../../state/clock';
 import type { Range } from '../../state/range';
 import { useClockSkew } from '../../state/serverClock';
 import { currentView, linkChoosing, type View } from '../../state/url';
+import { CURSOR_LASTS_MILLIS } from './following';
 import { newestFirst, Results, startMillis } from './Results';
 import { withKnown } from './useSearch';
 
 const OTLP_HTTP_PORT = 4318;
 const DAY = 86400;
 const LOOK_AGAIN_MILLIS = 2000;
-const CURSOR_LASTS_MILLIS = 10_000;
 const ELSEWHERE = 10;
 /** If the server limits the range of a search, so many ranges are searched for the newest traces. */
 const MOST_RANGES = 60;

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 
 import { NO_ROOT, requestOf, type FoundTrace } from '../../api/search';
 import { textAt, textOf, visible } from '../../api/values';
@@ -11,8 +11,11 @@ import { marksFor } from '../../query/marks';
 import { stagesOf } from '../../query/stages';
 import { linkTo, type View } from '../../state/url';
 import { ColumnNames, keyOf } from './Columns';
+import { folded } from './folding';
 
 const MOST_SERVICES = 3;
+/** The fields that the line of a cause already tells. */
+const OF_ERROR = /^(span:|statusMessage$|exception\.(type|message)$|error\.type$)/;
 
 export function newestFirst(traces: FoundTrace[]): FoundTrace[] {
   return [...traces].sort((a, b) => (BigInt(a.startTimeUnixNano) < BigInt(b.startTimeUnixNano) ? 1 : -1));
@@ -88,15 +91,14 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
     onChoose?.(chosen.includes(id) ? chosen.filter((one) => one !== id) : [...chosen, id].slice(-2));
   const longest = traces.reduce((most, trace) => Math.max(most, nanosOf(trace)), 1);
   const query = view.q ?? '';
-  const { spans, columns } = stagesOf(query);
+  const { columns } = stagesOf(query);
   const [unfolded, setUnfolded] = useState(false);
-  // A query may well ask for such calls, and a list that has nothing else shows them.
-  const requests = traces.filter(({ request }) => !request?.background);
-  const folds =
-    !unfolded &&
-    requests.length > 0 &&
-    (conditionsOf(splitExclusion(spans).rest)?.every(({ field }) => field.startsWith('resource.')) ?? false);
-  const shown = folds ? requests : traces;
+  const fold = useMemo(() => folded(traces, query), [traces, query]);
+  const shown = unfolded ? traces : fold.shown;
+  const hidden = [
+    fold.background > 0 && `${count(fold.background, 'trace')} of work in the background`,
+    fold.jobs > fold.runs.size && `${count(fold.jobs - fold.runs.size, 'more run')} of jobs`,
+  ].filter(Boolean);
   const serviceOf = serviceNamer(shown);
   return (
     <div
@@ -128,7 +130,7 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
                 />
               </label>
             )}
-            <Row trace={trace} service={serviceOf(trace)} longest={longest} view={view} />
+            <Row trace={trace} service={serviceOf(trace)} longest={longest} runs={unfolded ? undefined : fold.runs.get(trace.traceID)} view={view} />
             {trace.cause && (
               <a class="cause" href={traceLink(trace, view, trace.cause.spanID)}>
                 <Failure origin={trace.cause} label={outcomeLabel(trace)} />
@@ -144,10 +146,10 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
         <button
           type="button"
           class="quiet"
-          title="Lone calls and connections, which nobody asked for"
+          title="Lone calls and connections, which nobody asked for, and runs of a job that ended like the one that is listed"
           onClick={() => setUnfolded(true)}
         >
-          {`Show ${count(traces.length - shown.length, 'trace')} of work in the background`}
+          {`Show ${hidden.join(' and ')}`}
         </button>
       )}
     </div>
@@ -178,7 +180,16 @@ function moveFocus(event: JSX.TargetedKeyboardEvent<HTMLElement>): void {
   }
 }
 
-function Row({ trace, service, longest, view }: { trace: FoundTrace; service: string; longest: number; view: View }) {
+interface RowProps {
+  trace: FoundTrace;
+  service: string;
+  longest: number;
+  /** How many runs of a job the row stands for. */
+  runs: number | undefined;
+  view: View;
+}
+
+function Row({ trace, service, longest, runs, view }: RowProps) {
   const stats = Object.entries(trace.serviceStats ?? {}).sort(
     ([, a], [, b]) => (b.spanCount ?? 0) - (a.spanCount ?? 0),
   );
@@ -206,7 +217,8 @@ function Row({ trace, service, longest, view }: { trace: FoundTrace; service: st
             {count(trace.otherErrorCount ?? errors, trace.outcome === 'handled' ? 'handled error' : 'error')}
           </span>
         )}
-        {isArriving(trace) && (
+        {runs !== undefined && <span class="runs">{`job · ${count(runs, 'run')}`}</span>}
+        {runs === undefined && isArriving(trace) && (
           <em class="arriving" title="Applications send their spans every few seconds, so some may still be missing">
             still arriving
           </em>
@@ -247,9 +259,10 @@ function Matches({ trace, view }: { trace: FoundTrace; view: View }) {
     matched === 1 &&
     attributes.length === 0 &&
     span !== undefined &&
-    (span.attributes ?? []).every(({ key }) => known.includes(key)) &&
-    (span.spanID === trace.cause?.spanID ||
-      (span.name === trace.rootTraceName && textAt(span.attributes, 'service.name') === trace.rootServiceName));
+    (span.spanID === trace.cause?.spanID
+      ? (span.attributes ?? []).every(({ key }) => known.includes(key) || OF_ERROR.test(key))
+      : (span.attributes ?? []).every(({ key }) => known.includes(key)) &&
+        span.name === trace.rootTraceName && textAt(span.attributes, 'service.name') === trace.rootServiceName);
   return (trace.spanSets ?? [])
     .filter((one) => !repeats(one))
     .map(({ spans = [], matched = 0, attributes = [] }) => (
@@ -277,7 +290,7 @@ function Matches({ trace, view }: { trace: FoundTrace; view: View }) {
                 {(span.attributes ?? [])
                   .filter(({ key }) => !known.includes(key))
                   .map(({ key, value }) => (
-                    <code>{visible(`${key}=${shortened(textOf(value).replace(/\s+/g, ' '), 80)}`)}</code>
+                    <code>{visible(`${key}=${shortened(textOf(value).replace(/\s+/g, ' '), 84)}`)}</code>
                   ))}
               </span>
               {columns.map((column) => (

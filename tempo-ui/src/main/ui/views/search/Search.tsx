@@ -1,6 +1,5 @@
-import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 
-import { count } from '../../parts/format';
 import { Copy } from '../../parts/Parts';
 import { QueryBar } from '../../query/QueryBar';
 import { calculates, measures } from '../../query/stages';
@@ -8,10 +7,10 @@ import { useTicks } from '../../state/clock';
 import { rangeOf, type Range } from '../../state/range';
 import { addressOf, change, linkTo, useView, type View } from '../../state/url';
 import { later } from '../../parts/later';
+import { typedIn } from '../../state/chosen';
 import { AddColumn } from './Columns';
+import { useFollowing } from './following';
 import { leaveResults, takeResults } from './lastResults';
-import { LiveSwitch } from './LiveSwitch';
-import { MANY_NEW, useNewTraces } from './newTraces';
 import { Overview, useCounts } from './Overview';
 import { Results, newestFirst } from './Results';
 import { Summary } from './Summary';
@@ -22,6 +21,8 @@ const Clear = later(() => import('./Clear').then((view) => view.Clear));
 const QueryChart = later(() => import('./QueryChart').then((view) => view.QueryChart));
 
 const LIMIT = 50;
+/** A range that ended less than so many seconds ago may still get spans. */
+const RECENT_SECONDS = 30;
 
 export function Search() {
   const view = useView();
@@ -31,22 +32,24 @@ export function Search() {
   const [runs, setRuns] = useState(0);
   const [chosen, setChosen] = useState<string[]>([]);
   const [restored] = useState(takeResults);
-  const { state, asked, showMore } = useSearch(view, limit, runs, restored?.state);
+  const { state, asked, showMore, refresh } = useSearch(view, limit, runs, restored?.state);
   const { answer, range, settled, running, cancelled, failure } = state;
   const answered = { ...view, q: state.query };
   // The chart does not wait for the list, unless a query may find so few traces that there is nothing to count.
   const isAhead = running && (!query || state.crowded === asked);
   const [charted, chartedRange] = isAhead ? [view, asked] : [answered, range];
-  // The charts and totals follow the clock. A quiet list updates itself; any other offers the new traces.
+  // The charts and totals follow the clock.
   const ticks = useTicks();
   const ticksOfSearch = useMemo(() => ticks, [chartedRange]);
   const present = useMemo(() => (ticks === ticksOfSearch ? chartedRange : rangeOf(view)), [chartedRange, ticks]);
   const again = () => setRuns((n) => n + 1);
-  const fresh = useNewTraces(state, view, limit, again);
-  const showFresh = () => {
-    document.querySelector('main')!.scrollTop = 0;
-    again();
-  };
+  const [paused, setPaused] = useState(restored?.paused ?? false);
+  // Another search begins to follow again.
+  const first = useRef(asked);
+  useEffect(() => setPaused((old) => old && asked === first.current), [asked]);
+  const isOpenEnded = rangeOf(view).end > Date.now() / 1000 - RECENT_SECONDS;
+  const follows = isOpenEnded && !running && !cancelled && failure === undefined && !calculates(query);
+  const isHeld = useFollowing(state, follows && !paused, refresh);
   useLayoutEffect(() => {
     if (restored) {
       document.querySelector('main')!.scrollTop = restored.scrollTop;
@@ -61,12 +64,13 @@ export function Search() {
       state: { ...state, running: false },
       scrollTop: document.querySelector('main')!.scrollTop,
       link,
+      paused,
     });
   useEffect(() => {
-    document.title = query ? `${view.label ?? query} – tempo` : 'tempo';
-  }, [query, view.label]);
+    document.title = query ? `${view.label ?? typedIn(view)} – tempo` : 'tempo';
+  }, [query, view.label, view.typed]);
 
-  const traces = view.order === 'longest' ? (answer.traces ?? []) : newestFirst(answer.traces ?? []);
+  const traces = useMemo(() => view.order === 'longest' ? (answer.traces ?? []) : newestFirst(answer.traces ?? []), [answer.traces, view.order]);
   const more =
     settled !== undefined ||
     answer.nextPage !== undefined ||
@@ -89,9 +93,7 @@ export function Search() {
   );
   return (
     <>
-      <QueryBar view={view} action="Search" failure={failure} onAgain={again}>
-        <LiveSwitch view={view} />
-      </QueryBar>
+      <QueryBar view={view} action="Search" failure={failure} onAgain={again} />
       <div class={running ? 'progress running' : 'progress'} aria-hidden="true">
         <i style={{ width: `${totalJobs > 0 ? Math.max(4, (100 * completedJobs) / totalJobs) : 30}%` }} />
       </div>
@@ -105,27 +107,19 @@ export function Search() {
           <div class="summary">
             <Summary traces={traces} more={more} counts={counts} view={answered} />
             {status}
-            {fresh > 0 && (
-              <button type="button" class="fresh" onClick={showFresh}>
-                {fresh < MANY_NEW ? count(fresh, 'new trace') : `${MANY_NEW}+ new traces`}
-              </button>
-            )}
-            {settled && fresh === 0 && (
-              <a
-                class="quiet"
-                href={linkTo({ ...view, arriving: 'true' })}
-                title="The list leaves out the last seconds, whose traces may still lack spans"
-              >
-                Show traces still arriving
-              </a>
-            )}
+            {isHeld && <span class="hint held">Not updated while you point or scroll</span>}
             {newer && (
               <a class="button" href={linkTo({ ...view, p: 'compare', a: older?.traceID, b: newer.traceID })}>
                 {older ? 'Compare both' : 'Compare with a typical one'}
               </a>
             )}
+            {isOpenEnded && (
+              <button type="button" class={paused ? 'main pause' : 'quiet pause'} onClick={() => (paused ? again() : setPaused(true))}>
+                {paused ? 'Resume' : 'Pause'}
+              </button>
+            )}
             <AddColumn view={view} />
-            <Copy text={() => fixedAddress(view, range)} label="Copy a link to these results, with fixed times">
+            <Copy text={() => fixedAddress(view, settled ?? range)} label="Copy a link to these results, with fixed times">
               Copy link
             </Copy>
             <Clear />
@@ -142,7 +136,11 @@ export function Search() {
       )}
       {answer.nextPage !== undefined && (
         <p class="more">
-          <button type="button" disabled={running} onClick={showMore}>
+          <button type="button" disabled={running} onClick={() => {
+            // An update would bring back the first page.
+            setPaused(true);
+            showMore();
+          }}>
             {answer.message ? 'Search further' : 'Show more'}
           </button>
         </p>

@@ -4,6 +4,7 @@ import { Problem } from '../../parts/Parts';
 import { RequestTotals } from '../../parts/RequestTotals';
 import type { View } from '../../state/url';
 import { nounOf } from './density';
+import { folded } from './folding';
 import type { Counts } from './Overview';
 import { hasFailed } from './Results';
 
@@ -25,6 +26,7 @@ export function Summary({ traces, more, counts: { density, totals: own }, view }
         ? undefined
         : own.value
       : density.value?.requests;
+  const jobs = more ? 0 : folded(traces, view.q ?? '').jobs;
   const spans = more
     ? density.value?.total
     : traces.flatMap(({ spanSets }) => spanSets ?? []).reduce((sum, { matched = 0 }) => sum + matched, 0);
@@ -34,6 +36,7 @@ export function Summary({ traces, more, counts: { density, totals: own }, view }
         {totals && totals.requests > 0 && (
           <>
             <RequestTotals totals={totals} view={view} />
+            {jobs > 0 && ` (${count(jobs, 'run')} of jobs)`}
             {' · '}
           </>
         )}

@@ -7,6 +7,7 @@ export interface LastResults {
   scrollTop: number;
   /** The address of the link that was followed. */
   link: string;
+  paused: boolean;
 }
 
 let last: LastResults | undefined;

@@ -1,24 +1,24 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 
 import { SCAN_LIMIT } from '../../api/metrics';
-import { search, tracesOf, type FoundTrace, type SearchAnswer, type SearchRequest } from '../../api/search';
+import { search, type FoundTrace, type SearchAnswer, type SearchRequest } from '../../api/search';
 import { isBusy } from '../../api/settled';
 import { calculates, stagesOf, written } from '../../query/stages';
-import { pauseUntilIdle } from '../../state/clock';
+import { typedIn } from '../../state/chosen';
 import { ARRIVING_SECONDS, rangeOf, type Range } from '../../state/range';
 import { rememberQuery } from '../../state/recent';
 import { useRetries } from '../../state/retry';
 import type { View } from '../../state/url';
 import { Work } from '../../state/work';
-import { isArriving, nanosOf, startMillis } from './Results';
+import { folded } from './folding';
+import { isArriving, startMillis } from './Results';
 
 /** The fields that results show of each span. */
 const KNOWN = ['name', 'resource.service.name', 'status'];
-/** SDKs export every five seconds, so a trace that ended less than this long ago may still be incomplete. */
-const YOUNG_MILLIS = 30_000;
-const AGAIN_MILLIS = [3000, 5000, 22_000];
-/** With more traces than this still arriving, a full list begins {@link ARRIVING_SECONDS} before the newest. */
-const MOST_ARRIVING = 5;
+/** The characters that a row shows of a value in which words were found. */
+const EXCERPT = 80;
+/** To fill a list with requests, no more traces than this are read. */
+const MOST_TRACES = 2000;
 /** The traces that *Show more* adds. */
 const PAGE = 100;
 
@@ -47,6 +47,8 @@ export function withKnown(query: string, longest = false): string {
     /^with\s*\(([^]*)\)$/.exec(stages.hints)?.[1]?.trim(),
     longest && 'order="duration"',
     'details=true',
+    'jobs=true',
+    `excerpt=${EXCERPT}`,
     SCAN_LIMIT,
   ].filter(Boolean);
   const isMalformed = stages.hints !== '' && !stages.hints.endsWith(')');
@@ -69,7 +71,7 @@ export function useSearch(
   limit: number,
   run: number,
   restored?: SearchState,
-): { state: SearchState; asked: Range; showMore: () => void } {
+): { state: SearchState; asked: Range; showMore(): void; refresh(signal: AbortSignal, isWanted: () => boolean): Promise<boolean> } {
   const [state, setState] = useState<SearchState>(
     restored ?? { answer: {}, query: view.q, range: rangeOf(view), running: true },
   );
@@ -79,7 +81,7 @@ export function useSearch(
   const retries = useRetries(state.cancelled || state.failure);
   const asked = useMemo(
     () => (skip.current ? state.range : rangeOf(view)),
-    [view.q, view.since, view.start, view.end, view.order, view.arriving, view.tenant, limit, run, retries],
+    [view.q, view.since, view.start, view.end, view.order, view.tenant, limit, run, retries],
   );
   useEffect(() => {
     if (skip.current) {
@@ -92,43 +94,21 @@ export function useSearch(
       return undefined;
     }
     const own = begin();
-    const request = { query: withKnown(view.q ?? '', view.order === 'longest'), range, limit };
     setState((old) => ({ ...old, running: true, cancelled: false, failure: undefined }));
     void (async () => {
       try {
-        // Without a filter, the newest traces of a busy server are all still arriving, so they are not asked for.
-        let earlier =
-          !query && !view.end && skipsArriving(view) && (await isBusy())
-            ? await settledPage(request, 1000 * range.end, own.signal)
-            : undefined;
-        let last: SearchAnswer = {};
-        for await (const answer of earlier ? [] : search(request, own.signal)) {
-          last = answer;
-          if (!isCrowded(answer, view)) {
+        const list = await listOf(view, range, limit, own.signal, (answer) => {
+          if (!isCrowded(answer, view, limit)) {
             setState({ answer, query, range, running: true });
           } else if (answer.traces!.length >= limit) {
             setState((old) => ({ ...old, crowded: range }));
           }
-        }
-        if (last.nextPage && isCrowded(last, view)) {
-          earlier = await settledPage(request, Math.max(...last.traces!.map(startMillis)), own.signal);
-        }
-        last = earlier?.answer ?? last;
-        request.range = earlier?.range ?? range;
+        });
         own.end();
-        setState({ answer: last, query, range, settled: earlier?.range, running: false });
-        if (view.q && last.traces?.length) {
-          rememberQuery(view.q);
+        setState({ ...list, query, range, running: false });
+        if (view.q && list.answer.traces?.length) {
+          rememberQuery(typedIn(view));
         }
-        // A settled page lacks only spans that are unusually late.
-        const pauses = earlier ? AGAIN_MILLIS.slice(-1) : AGAIN_MILLIS;
-        // The results stay as they are if this fails.
-        complete(request, last.traces ?? [], pauses, own.signal, (latest) =>
-          setState((old) => ({
-            ...old,
-            answer: { ...old.answer, traces: old.answer.traces?.map((trace) => latest.get(trace.traceID) ?? trace) },
-          })),
-        ).catch(() => {});
       } catch (failure) {
         if (!own.signal.aborted) {
           own.end();
@@ -178,62 +158,101 @@ export function useSearch(
       }
     }
   };
-  return { state, asked, showMore: () => void showMore() };
+  /** Replaces the list by the present one, without a sign of progress, if that is still wanted. Returns whether it did. */
+  const refresh = async (signal: AbortSignal, isWanted: () => boolean) => {
+    const range = rangeOf(view);
+    const list = await listOf(view, range, limit, signal, () => {});
+    const idsOf = ({ traces = [] }: SearchAnswer) => traces.map(({ traceID }) => traceID).join();
+    const applies = !signal.aborted && isWanted();
+    if (applies) {
+      // A new range repeats the counts above the list. With much traffic they are costly, and follow the clock.
+      setState((old) => ({
+        ...old,
+        ...list,
+        range: list.settled || idsOf(old.answer) === idsOf(list.answer) ? old.range : range,
+      }));
+    }
+    return applies;
+  };
+  return { state, asked, showMore: () => void showMore(), refresh };
 }
 
-function skipsArriving({ order, arriving }: View): boolean {
-  return order !== 'longest' && !arriving;
+type List = Pick<SearchState, 'answer' | 'settled'>;
+
+/** The first results of a view. `show` gets those of the first page as they are found. */
+async function listOf(
+  view: View,
+  range: Range,
+  limit: number,
+  signal: AbortSignal,
+  show: (soFar: SearchAnswer) => void,
+): Promise<List> {
+  const request = { query: withKnown(view.q ?? '', view.order === 'longest'), range, limit };
+  // Without a filter, the newest traces of a busy server are all still arriving, so they are not asked for.
+  if (!view.q && !view.end && view.order !== 'longest' && (await isBusy())) {
+    const earlier = await settledPage(request, 1000 * range.end, signal);
+    if (earlier) {
+      return earlier;
+    }
+  }
+  const answer = await pageOf(request, signal, show);
+  const earlier =
+    answer.nextPage && isCrowded(answer, view, limit)
+      ? await settledPage(request, Math.max(...answer.traces!.map(startMillis)), signal)
+      : undefined;
+  return earlier ?? { answer: await filled(answer, request, view.q ?? '', signal), settled: undefined };
 }
 
-function isCrowded({ traces = [] }: SearchAnswer, view: View): boolean {
-  return skipsArriving(view) && traces.filter(isArriving).length > MOST_ARRIVING;
+async function pageOf(request: SearchRequest, signal: AbortSignal, show?: (soFar: SearchAnswer) => void) {
+  let answer: SearchAnswer = {};
+  for await (answer of search(request, signal)) {
+    show?.(answer);
+  }
+  return answer;
+}
+
+/** Adds pages until the list has as many requests as were asked for, however many of its traces are folded. */
+async function filled(first: SearchAnswer, request: SearchRequest, query: string, signal: AbortSignal) {
+  let answer = first;
+  for (let read = request.limit; answer.nextPage && !answer.message && read < MOST_TRACES; ) {
+    const found = folded(answer.traces ?? [], query).requests;
+    if (found >= request.limit || found === answer.traces?.length) {
+      break;
+    }
+    const limit = Math.min(PAGE * 5, Math.ceil(((request.limit - found) * read) / Math.max(1, found)));
+    // The server may limit the size of a page. *Show more* is still there.
+    const page = await pageOf({ ...request, limit, page: answer.nextPage }, signal).catch(() => undefined);
+    signal.throwIfAborted();
+    if (!page) {
+      break;
+    }
+    answer = { ...page, traces: appended(answer, page) };
+    read += limit;
+  }
+  // Background work that is all there is cannot be folded, and one page of it is enough.
+  return answer.traces?.every(({ request }) => request?.background) ? first : answer;
+}
+
+function isCrowded({ traces = [] }: SearchAnswer, { order }: View, limit: number): boolean {
+  return order !== 'longest' && 2 * traces.filter((one) => isArriving(one) && !one.request?.background).length > limit;
 }
 
 /**
- * The first page without the traces that are still arriving; undefined if the traffic has only just begun.
+ * The first page without the traces that are still arriving; undefined unless there was much traffic before them too.
  *
  * @param newest the start of the newest trace, in unix milliseconds
  */
-async function settledPage(
-  request: SearchRequest,
-  newest: number,
-  signal: AbortSignal,
-): Promise<{ answer: SearchAnswer; range: Range } | undefined> {
+async function settledPage(request: SearchRequest, newest: number, signal: AbortSignal): Promise<List | undefined> {
   const range = { start: request.range.start, end: Math.floor(newest / 1000) - ARRIVING_SECONDS };
-  let answer: SearchAnswer = {};
-  for await (const soFar of range.end > range.start ? search({ ...request, range }, signal) : []) {
-    answer = soFar;
-  }
-  return answer.traces?.some((trace) => startMillis(trace) > 1000 * (range.end - ARRIVING_SECONDS))
-    ? { answer, range }
-    : undefined;
+  const answer = range.end > range.start ? await pageOf({ ...request, range }, signal) : {};
+  const justBefore = (answer.traces ?? []).filter(
+    (trace) => !trace.request?.background && startMillis(trace) > 1000 * (range.end - ARRIVING_SECONDS),
+  );
+  return 2 * justBefore.length > request.limit ? { answer, settled: range } : undefined;
 }
 
 /** A trace that changes between two requests can be on both pages. */
 function appended({ traces = [] }: SearchAnswer, page: SearchAnswer): FoundTrace[] {
   const known = new Set(traces.map(({ traceID }) => traceID));
   return [...traces, ...(page.traces ?? []).filter(({ traceID }) => !known.has(traceID))];
-}
-
-/** Refetches recent traces after each pause, and updates their rows. No row is added or removed. */
-async function complete(
-  request: SearchRequest,
-  found: FoundTrace[],
-  pauses: number[],
-  signal: AbortSignal,
-  onChange: (latest: Map<string, FoundTrace>) => void,
-): Promise<void> {
-  const young = found.filter((trace) => startMillis(trace) + nanosOf(trace) / 1e6 > Date.now() - YOUNG_MILLIS);
-  const start = Math.floor(young.reduce((first, trace) => Math.min(first, startMillis(trace)), Infinity) / 1000);
-  const range = {
-    start: Math.max(request.range.start, Math.min(start, request.range.end - 1)),
-    end: request.range.end,
-  };
-  for (const millis of young.length > 0 ? pauses : []) {
-    await pauseUntilIdle(millis);
-    const latest = new Map(
-      (await tracesOf({ ...request, range, limit: 2 * request.limit }, signal)).map((trace) => [trace.traceID, trace]),
-    );
-    onChange(latest);
-  }
 }

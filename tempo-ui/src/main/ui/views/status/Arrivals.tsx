@@ -54,7 +54,7 @@ export function Arrivals({ ingest }: { ingest: Ingest }) {
           <tr>
             <th scope="col">Service</th>
             <th scope="col">Received</th>
-            <th scope="col">Refused</th>
+            <th scope="col">Not stored</th>
             <th scope="col">Values cut</th>
             <th scope="col">Last seen</th>
             <th scope="col">Last logs</th>

@@ -23,7 +23,7 @@ export function LogRecords({ counts }: { counts: LogRecordCounts }) {
     ['Dropped: not logged in a span', dropped.noSpan],
     ['Dropped: span not sampled', dropped.notSampled],
     ['Dropped: level DEBUG or TRACE', dropped.lowSeverity],
-    ['Refused', refused],
+    ['Not stored', refused],
   ];
   if (refusedRequests === 0 && rows.every(([, records]) => records === 0)) {
     return null;
@@ -36,7 +36,7 @@ export function LogRecords({ counts }: { counts: LogRecordCounts }) {
           {rows.map(([label, records]) => (
             <tr>
               <th scope="row">{label}</th>
-              <td class={label === 'Refused' && records > 0 ? 'wrongs' : ''}>{records.toLocaleString('en')}</td>
+              <td class={label === 'Not stored' && records > 0 ? 'wrongs' : ''}>{records.toLocaleString('en')}</td>
             </tr>
           ))}
         </tbody>

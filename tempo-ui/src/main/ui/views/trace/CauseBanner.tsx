@@ -12,6 +12,8 @@ export function CauseBanner({ diagnosis, onSelect }: { diagnosis: Diagnosis; onS
     return null;
   }
   const others = otherErrors.filter((origin) => origin !== first);
+  // The errors above the cause are news only if they are in another service, or say more than a status.
+  const hasChain = cause?.chain?.slice(0, -1).some(({ serviceName, message = '' }) => serviceName !== cause.serviceName || !/^(HTTP \d+)?$/.test(message));
   return (
     <>
       <button
@@ -23,7 +25,7 @@ export function CauseBanner({ diagnosis, onSelect }: { diagnosis: Diagnosis; onS
         <Failure origin={first} label={outcomeLabel(diagnosis)} />
         <kbd title="Keyboard shortcut">e</kbd>
       </button>
-      {cause?.chain && (
+      {hasChain && cause?.chain && (
         <ol class="error-chain" aria-label="Errors from the top of the trace to the root cause">
           {cause.chain.map(({ spanID, serviceName, name, exceptionType = '', message = '' }, i, chain) => (
             <li>

@@ -172,10 +172,11 @@ function Values({ details, children }: { details: Details; children: ComponentCh
 
 function Event({ event, shownMessage }: { event: SpanEvent; shownMessage?: string }) {
   const stack = event.attributes.find(({ key }) => key === 'exception.stacktrace');
-  const others = event.attributes.filter(
-    (attribute) =>
-      attribute !== stack && !(attribute.key === 'exception.message' && textOf(attribute.value) === shownMessage),
-  );
+  // A stack trace begins with the type and the message of its exception.
+  const isShown = ({ key, value }: SpanEvent['attributes'][number]) =>
+    /^exception\.(type|message)$/.test(key) &&
+    (textOf(value) === shownMessage || (stack !== undefined && textOf(stack.value).includes(textOf(value))));
+  const others = event.attributes.filter((attribute) => attribute !== stack && !isShown(attribute));
   return (
     <div class="event">
       <p>

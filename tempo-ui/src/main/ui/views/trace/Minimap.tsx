@@ -5,10 +5,12 @@ import { Palette } from '../../parts/colour';
 import { duration } from '../../parts/format';
 import { change } from '../../state/url';
 import { ABSENT, ERROR, serviceOf, type Trace } from '../../trace/model';
-import type { Window } from './SpanTree';
+import { ROW, type Window } from './SpanTree';
 
 /** Above this number of spans, failed ones are drawn larger. */
 const FEW = 100;
+/** About so many pixels of the window are above the rows. */
+const ABOVE = 280;
 const LEAST_DRAG = 0.005;
 /** More lines would hide each other. */
 const MOST_LINES = 1500;
@@ -43,6 +45,10 @@ export function Minimap({ trace, errors, window, inView, children }: Props) {
   };
   const [from, to] = drag ? [Math.min(...drag), Math.max(...drag)] : [window.from / whole, window.to / whole];
   const drawing = useMemo(() => <Drawing trace={trace} errors={errors} whole={whole} />, [trace, errors]);
+  // The waterfall of a small trace already shows it at a glance.
+  if (!zoomed && trace.count * ROW <= innerHeight - ABOVE) {
+    return <div class="minimap bare">{children}</div>;
+  }
   return (
     <div class="minimap">
       {children}

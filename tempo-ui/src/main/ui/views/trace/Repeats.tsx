@@ -1,6 +1,5 @@
-import { visible } from '../../api/values';
 import { amount, duration, shortened } from '../../parts/format';
-import { Service } from '../../parts/Parts';
+import { Operation, Service } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
 import { linkTo, useView } from '../../state/url';
 import { operationOf, serviceOf } from '../../trace/model';
@@ -20,7 +19,7 @@ export function Repeats({ open }: { open: OpenTrace }) {
         <li>
           <a href={linkTo({ ...view, tab: undefined, find: operationOf(trace, place) })} title="Find these spans">
             <b>{`${calls.toLocaleString('en')} ×`}</b> <Service name={serviceOf(trace, place)} />{' '}
-            <b>{visible(shortened(operationOf(trace, place), 160))}</b>
+            <b><Operation name={shortened(operationOf(trace, place), 160)} /></b>
             {`, ${duration(time)}, ${amount(time / trace.duration, 'share')} of the trace`}
           </a>
         </li>

@@ -4,7 +4,7 @@ import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } fro
 import { visible } from '../../api/values';
 import { Palette } from '../../parts/colour';
 import { duration, ticks } from '../../parts/format';
-import { ABSENT, after, idOf, nameOf, namesInRun, serviceOf, type Trace } from '../../trace/model';
+import { ABSENT, after, idOf, labelOf, nameOf, namesInRun, serviceOf, type Trace } from '../../trace/model';
 import { isFolded, type Folding, type Rows } from '../../trace/rows';
 
 /** Nanoseconds from the start of the trace. */
@@ -48,7 +48,7 @@ interface Props {
   causes: unknown[];
 }
 
-const ROW = 28; // pixels, as in the style sheet
+export const ROW = 28; // pixels, as in the style sheet
 const MOST_ANCESTORS = 6;
 const BEYOND = 8; // rows
 const LABEL = 62; // pixels
@@ -258,7 +258,7 @@ function Row({
   const end = !folded ? place + (run < 0 ? 1 : 0) : run >= 0 ? trace.runs.end[run]! : after(trace, place);
   const all: SpanRow = { place, end, run };
   const absent = trace.status[place] === ABSENT;
-  const name = visible(run < 0 ? nameOf(trace, place) : namesInRun(trace, run).join(' + '));
+  const name = visible(run < 0 ? labelOf(trace, place) : namesInRun(trace, run).join(' + '));
   const isSelected = run < 0 && place === selected;
   const toggle = (event: Event) => {
     event.stopPropagation();

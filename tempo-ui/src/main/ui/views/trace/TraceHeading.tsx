@@ -35,7 +35,6 @@ export function TraceHeading({ open, request, errors, handled, added, genAi, onE
     request,
   });
   const results = {
-    p: view.from === 'live' ? 'live' : undefined,
     q: view.q,
     since: view.since,
     start: view.start,

@@ -1,0 +1,103 @@
+import { useEffect, useRef, useState } from 'preact/hooks';
+
+import { askJson } from '../../api/client';
+import type { FoundTrace, SearchAnswer } from '../../api/search';
+import { stagesOf } from '../../query/stages';
+import { pause, pauseUntilIdle } from '../../state/clock';
+import { isArriving } from './Results';
+import type { SearchState } from './useSearch';
+
+const EVERY_MILLIS = 2000;
+/** For a list with so much traffic that each update replaces all its rows. */
+const BUSY_EVERY_MILLIS = 5000;
+const HELD_EVERY_MILLIS = 300;
+/** The server may miss traces for an older cursor. */
+export const CURSOR_LASTS_MILLIS = 10_000;
+/** The first look for new traces goes back so far. */
+const RECENT_SECONDS = 60;
+const PROBED = 20;
+/** In a window without the focus, as beside a terminal, a pointer that has rested for longer points at nothing. */
+const AIMING_MILLIS = 1500;
+
+let movedAt = -Infinity;
+addEventListener('pointermove', () => (movedAt = performance.now()), { passive: true });
+
+/** Whether moving the rows would disturb the user. */
+function isInUse(isBusy: boolean): boolean {
+  return (
+    document.querySelector('main')!.scrollTop > 0 ||
+    ((document.hasFocus() || performance.now() - movedAt < AIMING_MILLIS) &&
+      document.querySelector('.found:hover, .durations:hover') !== null) ||
+    document.querySelector('.durations .selected, dialog[open]') !== null ||
+    (isBusy && document.querySelector('.found :is(:focus-visible, :checked)') !== null) ||
+    Boolean(getSelection()?.anchorNode?.parentElement?.closest('.found') && getSelection()?.type === 'Range')
+  );
+}
+
+function sizeOf({ traceID, serviceStats = {} }: FoundTrace): string {
+  return `${traceID} ${Object.values(serviceStats).reduce((sum, { spanCount = 0 }) => sum + spanCount, 0)}`;
+}
+
+/**
+ * Keeps a list up to date: it asks the server whether matching spans have arrived, and then calls `refresh`.
+ *
+ * @returns whether an update waits because the user is reading the list
+ */
+export function useFollowing(
+  state: SearchState,
+  follows: boolean,
+  refresh: (signal: AbortSignal, isWanted: () => boolean) => Promise<boolean>,
+): boolean {
+  const [isHeld, setHeld] = useState(false);
+  const latest = useRef({ state, refresh });
+  latest.current = { state, refresh };
+  useEffect(() => {
+    setHeld(false);
+    const control = new AbortController();
+    const { signal } = control;
+    let cursor: string | undefined;
+    let probedAt = Math.min(Date.now(), state.answer.traces?.[0]?.askedAt ?? Infinity);
+
+    const hasNews = async ({ answer: { traces = [] }, query = '' }: SearchState) => {
+      const now = Date.now();
+      const isLate = now - probedAt > CURSOR_LASTS_MILLIS;
+      const second = Math.floor(now / 1000);
+      const since = cursor && !isLate ? { cursor } : { cursor: 0, start: second - RECENT_SECONDS, end: second + 1 };
+      const found = await askJson<SearchAnswer & { cursor: string }>(
+        'api/search',
+        { q: stagesOf(query).spans || '{ }', limit: PROBED, ...since },
+        signal,
+      );
+      [cursor, probedAt] = [found.cursor, now];
+      const listed = new Set(traces.map(sizeOf));
+      return isLate || traces.some(isArriving) || (found.traces ?? []).some((trace) => !listed.has(sizeOf(trace)));
+    };
+
+    void (async () => {
+      for (let took = 0, isDue = false; follows && !signal.aborted; ) {
+        const isBusy = latest.current.state.settled !== undefined;
+        // A slow query keeps the server busy for no more than a tenth of the time.
+        await pauseUntilIdle(Math.max(isBusy ? BUSY_EVERY_MILLIS : EVERY_MILLIS, 10 * took));
+        let began = performance.now();
+        try {
+          isDue ||= isBusy || (await hasNews(latest.current.state));
+          while (isDue && !signal.aborted && isInUse(isBusy)) {
+            setHeld(true);
+            await pause(HELD_EVERY_MILLIS);
+            began = performance.now();
+          }
+          if (isDue && !signal.aborted) {
+            setHeld(false);
+            // The pointer may reach the list while the search runs.
+            isDue = !(await latest.current.refresh(signal, () => !isInUse(isBusy)));
+          }
+        } catch {
+          // The list stays as it is, and the next round tries again.
+        }
+        took = performance.now() - began;
+      }
+    })();
+    return () => control.abort();
+  }, [follows]);
+  return isHeld;
+}
