@@ -1,5 +1,5 @@
 import type { Range } from '../state/range';
-import { askJson } from './client';
+import { askDiagnosis } from './diagnosis';
 import type { Example, Impact, Sample } from './errors';
 import { sharing } from './settled';
 
@@ -109,12 +109,12 @@ export interface ChangedAttributes extends Pick<Changes, 'values' | 'warnings'> 
 
 /** Compares two sides, without their attributes. */
 export function changesOf(sides: Sides, signal: AbortSignal): Promise<Changes> {
-  return askJson('api/changes', { ...parametersOf(sides), attributes: 'false', quick: 'true' }, signal);
+  return askDiagnosis('api/changes', { ...parametersOf(sides), attributes: 'false', quick: 'true' }, signal);
 }
 
 /** Reads the attributes for a comparison of two sides. */
 export function changedAttributesOf(sides: Sides, plan: string, signal: AbortSignal): Promise<ChangedAttributes> {
-  return askJson('api/changes/attributes', { ...parametersOf(sides), plan }, signal);
+  return askDiagnosis('api/changes/attributes', { ...parametersOf(sides), plan }, signal);
 }
 
 function parametersOf({ current, baseline }: Sides) {

@@ -1,5 +1,5 @@
 import type { Range } from '../state/range';
-import { askJson } from './client';
+import { askDiagnosis } from './diagnosis';
 import { stepOf } from './metrics';
 import { sharing } from './settled';
 
@@ -92,9 +92,9 @@ export interface Impact {
 }
 
 export function errorGroupsOf(query: string, range: Range, signal: AbortSignal): Promise<ErrorGroups> {
-  return askJson('api/errors', { q: query, ...range, ...sharing(), step: stepOf(range) }, signal);
+  return askDiagnosis('api/errors', { q: query, ...range, ...sharing(), step: stepOf(range) }, signal);
 }
 
 export function impactOf(id: string, query: string, range: Range, signal: AbortSignal): Promise<Impact> {
-  return askJson(`api/errors/${encodeURIComponent(id)}`, { q: query, ...range, ...sharing() }, signal);
+  return askDiagnosis(`api/errors/${encodeURIComponent(id)}`, { q: query, ...range, ...sharing() }, signal);
 }

@@ -1,6 +1,6 @@
 import type { Range } from '../state/range';
 import type { Changes } from './changes';
-import { askJson } from './client';
+import { askDiagnosis } from './diagnosis';
 import type { Example } from './errors';
 import { sharing } from './settled';
 
@@ -76,7 +76,7 @@ export function incidentsOf(
   options: { changes?: boolean; quick?: boolean } = {},
 ): Promise<Incidents> {
   const [changes, quick] = [options.changes, options.quick].map((wanted) => (wanted ? 'true' : undefined));
-  return askJson(
+  return askDiagnosis(
     'api/incidents',
     { q, start: range.start, end: range.end, attributes: 'false', changes, quick, ...sharing() },
     signal,

@@ -1,5 +1,5 @@
 import type { Range } from '../state/range';
-import { askJson } from './client';
+import { askDiagnosis } from './diagnosis';
 import { sharing } from './settled';
 
 export interface MapNode {
@@ -30,6 +30,8 @@ export interface Edge {
   linked: boolean;
   /** Whether its figures come in part from a sample. */
   estimated: boolean;
+  /** Whether `failed` is exact nevertheless. The page copies it from the map. */
+  exactFailures?: boolean;
   /** Selects one span for each call. */
   condition: string;
 }
@@ -39,10 +41,13 @@ export interface Graph {
   nodes: MapNode[];
   /** Those with the most failed calls first, then the busiest. */
   edges: Edge[];
+  /** Whether only the successful calls were sampled. */
+  exactFailures?: boolean;
   warnings: string[];
 }
 
 /** The map of the traces that a query finds. */
-export function mapOf(q: string, range: Range, signal: AbortSignal): Promise<Graph> {
-  return askJson('api/map', { q, ...range, ...sharing() }, signal);
+export async function mapOf(q: string, range: Range, signal: AbortSignal): Promise<Graph> {
+  const graph = await askDiagnosis<Graph>('api/map', { q, ...range, ...sharing() }, signal);
+  return { ...graph, edges: graph.edges.map((edge) => ({ ...edge, exactFailures: graph.exactFailures })) };
 }

@@ -1,5 +1,5 @@
 import type { Range } from '../state/range';
-import { askJson } from './client';
+import { askDiagnosis } from './diagnosis';
 import { stepOf } from './metrics';
 import { sharing } from './settled';
 
@@ -19,5 +19,5 @@ export interface Requests {
 }
 
 export function requestsOf(q: string, range: Range, signal: AbortSignal): Promise<Requests> {
-  return askJson('api/requests', { q, ...range, ...sharing(), step: stepOf(range) }, signal);
+  return askDiagnosis('api/requests', { q, ...range, ...sharing(), step: stepOf(range) }, signal);
 }

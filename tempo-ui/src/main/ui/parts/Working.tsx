@@ -1,6 +1,8 @@
 import { useSettledEnd } from '../api/settled';
 import { tick, useHeld } from '../state/clock';
+import { useHasEstimates } from '../state/estimates';
 import { retry } from '../state/retry';
+import { linkChoosing } from '../state/url';
 import { CANCELLED, useWork } from '../state/work';
 import { time } from './format';
 
@@ -10,12 +12,23 @@ export function Working() {
   const [asked, settled] = [useHeld(), useSettledEnd()];
   const held = settled ?? asked;
   const running = all.filter(({ signal }) => !signal.aborted);
-  if (all.length === 0 && held !== undefined) {
+  const hasEstimates = useHasEstimates();
+  if (all.length === 0 && (held !== undefined || hasEstimates)) {
     return (
       <p key="held" class="working">
-        <span
-          title={settled ? 'The server is busy, so the counts leave out the last seconds.' : undefined}
-        >{`As of ${time(held)}`}</span>
+        {held !== undefined && (
+          <span
+            title={settled ? 'The server is busy, so the counts leave out the last seconds.' : undefined}
+          >{`As of ${time(held)}`}</span>
+        )}
+        {hasEstimates && (
+          <a
+            href={linkChoosing({ exact: 'true' })}
+            title="This time range has many traces, so some figures are estimates. Counting exactly takes longer."
+          >
+            Count exactly
+          </a>
+        )}
         <button type="button" onClick={tick}>
           Refresh
         </button>

@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
-import { askJson } from '../../api/client';
+import { askDiagnosis } from '../../api/diagnosis';
 import { incidentsOf, type Incident, type IncidentChart, type Incidents } from '../../api/incidents';
 import type { Unit } from '../../api/metrics';
 import { search as searchTraces, type SearchAnswer } from '../../api/search';
@@ -36,7 +36,7 @@ const UNITS: Record<IncidentChart['unit'], [Unit, factor: number]> = {
 };
 
 function incidentWithId(id: string, q: string, signal: AbortSignal): Promise<Incidents> {
-  return askJson(`api/incidents/${encodeURIComponent(id)}`, { q, attributes: 'false', chart: 'true' }, signal);
+  return askDiagnosis(`api/incidents/${encodeURIComponent(id)}`, { q, attributes: 'false', chart: 'true' }, signal);
 }
 
 /** One incident: its figure up to now, its root cause, and its traces. An alert's link leads here. */

@@ -22,7 +22,7 @@ export function Name({ node, edges, view }: { node: MapNode; edges: Edge[]; view
 
 /** The table cells with the number, failures and p95 of calls. */
 export function Figures({ edge, view }: { edge: Edge; view: View }) {
-  const { calls, failed, refused, unanswered, stopped, p95Ms, linked, estimated } = edge;
+  const { calls, failed, refused, unanswered, stopped, p95Ms, linked, estimated, exactFailures } = edge;
   return (
     <>
       <td>
@@ -33,7 +33,7 @@ export function Figures({ edge, view }: { edge: Edge; view: View }) {
       <td>
         {failed > 0 ? (
           <a class="wrongs" href={tracesLink(edge, view, 'failed')} title="Show traces with these failures">
-            {about(estimated, failedText(failed, calls))}
+            {about(estimated && !exactFailures, failedText(failed, calls))}
           </a>
         ) : (
           !linked && '0'

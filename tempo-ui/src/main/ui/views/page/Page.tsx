@@ -118,7 +118,7 @@ export function Page() {
       <main class={page === 'incidents' || page === 'service' ? `${page}-view` : page} tabIndex={-1}>
         {/* A hidden heading for the views that have no visible one. */}
         {LINKS.map(([name, text]) => name === tab && <h1 class="unseen">{text}</h1>)}
-        {page === 'trace' ? <TraceView key={view.id} /> : isTraceQl && <Shown />}
+        {page === 'trace' ? <TraceView key={view.id} /> : isTraceQl && <Shown key={view.exact} />}
       </main>
       <dialog ref={help} aria-labelledby="help-title">
         <h2 id="help-title">Help</h2>

@@ -1,14 +1,18 @@
-import { mapOf, type Edge } from '../../api/map';
+import type { Edge } from '../../api/map';
 import { Problem, Warnings } from '../../parts/Parts';
 import { isNodeOf } from '../../parts/services';
 import { useAnswer } from '../../state/answer';
 import { Figures, Name } from '../map/CallCells';
+import { callsOf } from './calls';
 import type { PartProps } from './part';
 import { Queries } from './Queries';
 
 /** The callers and the dependencies of a service, with the figures of the map, and its queries. */
 export function Neighbours({ service, spans, range, view }: PartProps) {
-  const { value, failure, running } = useAnswer((signal) => mapOf(spans, range, signal), [spans, range, view.tenant]);
+  const { value, failure, running } = useAnswer(
+    (signal) => callsOf({ service, spans, range, view }, signal),
+    [spans, range, view.tenant],
+  );
   if (!value) {
     return failure === undefined ? null : <Problem failure={failure} part="No callers and dependencies" />;
   }
@@ -57,7 +61,7 @@ export function Neighbours({ service, spans, range, view }: PartProps) {
         )}
       </div>
       {toDatabases.length > 0 && (
-        <Queries spans={spans} calls={toDatabases.map(({ condition }) => condition)} range={range} view={view} />
+        <Queries spans={spans} calls={toDatabases} isLarge={value.isLarge} range={range} view={view} />
       )}
     </>
   );

@@ -1,24 +1,57 @@
+import type { Edge } from '../../api/map';
 import { Problem } from '../../parts/Parts';
 import { alsoWith } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
+import { estimateReporter } from '../../state/estimates';
 import { groupsOf, ORDERS } from '../explore/groups';
 import { GroupTable } from '../explore/GroupTable';
 import type { PartProps } from './part';
 
 const MOST = 10;
 
-/** The database queries of a service, by statement. `calls` are the conditions of its edges to databases. */
-export function Queries({ spans, calls, range, view }: Omit<PartProps, 'service'> & { calls: string[] }) {
-  const queries = alsoWith(spans, calls.map((condition) => `(${condition})`).join(' || '));
+/** The attributes by which the server recognizes a call to a database. */
+const SYSTEMS = ['db.system.name', 'db.system', 'jdbc.datasource.driver'];
+const STATEMENTS = ['db.query.text', 'db.statement', 'sql.query'];
+
+interface Props extends Omit<PartProps, 'service'> {
+  /** The edges from the service to databases. */
+  calls: Edge[];
+  /** Whether the range is too large to scan its spans. */
+  isLarge: boolean;
+}
+
+/**
+ * No index has the field that the conditions of edges test. So a large range takes the client spans that name a
+ * database system, which indexes have. A call then counts twice if two libraries have each made such a span.
+ */
+function conditionOf(calls: Edge[], isLarge: boolean): string {
+  if (!isLarge) {
+    return calls.map(({ condition }) => `(${condition})`).join(' || ');
+  }
+  const keys = calls.some(({ to }) => to === 'database:unknown') ? [...SYSTEMS, ...STATEMENTS] : SYSTEMS;
+  return `kind = client && (${keys.map((key) => `span.${key} != nil`).join(' || ')})`;
+}
+
+/** The database queries of a service, by statement. */
+export function Queries({ spans, calls, isLarge, range, view }: Props) {
+  const queries = alsoWith(spans, conditionOf(calls, isLarge));
   const { value, failure } = useAnswer(
-    async (signal) => ({ range, groups: await groupsOf(queries, 'name', range, signal) }),
+    async (signal) => {
+      if (isLarge) {
+        estimateReporter()();
+      }
+      return { range, groups: await groupsOf(queries, 'name', range, signal) };
+    },
     [queries, range, view.tenant],
   );
   const order = ORDERS[view.order ?? ''] ? view.order! : 'count';
   const groups = [...(value?.groups ?? [])].sort((a, b) => ORDERS[order]!(b) - ORDERS[order]!(a));
   return (
     <section class="groups queries">
-      <h3>Queries {groups.length > MOST && <small class="hint">{`The first ${MOST} of ${groups.length}`}</small>}</h3>
+      <h3>
+        Queries {groups.length > MOST && <small class="hint">{`The first ${MOST} of ${groups.length}`}</small>}{' '}
+        {isLarge && <small class="hint">Counted from all client spans that name a database.</small>}
+      </h3>
       {failure !== undefined && <Problem failure={failure} part="No queries" />}
       {value && (
         <GroupTable

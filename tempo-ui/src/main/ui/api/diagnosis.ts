@@ -1,0 +1,20 @@
+import { countsExactly, estimateReporter } from '../state/estimates';
+import { askJson } from './client';
+
+/** Of more traces than this, the server reads only a sample and those with errors. */
+export const MAX_TRACES = 1_000_000;
+
+/** Sends a request to a route of the diagnosis, within the budget unless the view counts exactly. */
+export async function askDiagnosis<T>(
+  path: string,
+  parameters: Record<string, string | number | undefined>,
+  signal: AbortSignal,
+): Promise<T> {
+  const reportEstimate = estimateReporter();
+  const maxTraces = countsExactly() ? undefined : MAX_TRACES;
+  const answer = await askJson<T & { sampledShare?: number }>(path, { ...parameters, maxTraces }, signal);
+  if (answer.sampledShare !== undefined) {
+    reportEstimate();
+  }
+  return answer;
+}
