@@ -1,9 +1,10 @@
 import { hue, paletteOf } from '../../main/ui/parts/colour';
 import { equal, test } from './testing';
 
-test('the colour of a service depends on nothing but its name', () => {
-  // These two hash alike, and only a picture that has both tells them apart.
-  equal(hue('search'), hue('payment'));
+test('two services whose names hash alike get different colours, and keep them', () => {
+  const [search, payment] = ['search', 'payment'].map((service) => JSON.stringify(hue(service)));
+  equal(search === payment, false);
+  equal(JSON.stringify(hue('search')), search);
 });
 
 test('14 services of one picture differ in colour, whatever their order', () => {

@@ -1,5 +1,5 @@
 import { conditionsOf } from '../../main/ui/query/conditions';
-import { isPlain } from '../../main/ui/query/typed';
+import { isPlain, retyped, splitTyped, withTracesOf } from '../../main/ui/query/typed';
 import { spansWith, withWordsFunction } from '../../main/ui/query/words';
 import { withKnown } from '../../main/ui/views/search/useSearch';
 import { equal, test } from './testing';
@@ -7,6 +7,23 @@ import { equal, test } from './testing';
 test('all but TraceQL is sent to the server to be interpreted', () => {
   equal([' { a }', '({ } | rate())', '', '{ "a" }'].filter(isPlain), []);
   equal(['a=1', '(refused)', '{"traceId": "ab"}'].map(isPlain), [true, true, true]);
+});
+
+test('words after TraceQL narrow it', () => {
+  equal(splitTyped('{ a = 1 } | select(b) globex -x'), { traceQl: '{ a = 1 } | select(b)', text: 'globex -x' });
+  equal(withTracesOf('{ .a = 1 } | select(b)', '{ words("c") }'), '{ .a = 1 && words("c") } | select(b)');
+  equal(withTracesOf('{ }', '{ words("c") }'), '{ words("c") }');
+});
+
+test('the end of a query is not taken for words', () => {
+  const queries = ['{ } | count() > 2', '{ } | rate() by', '{ } with', '({ } | rate()) - 5', '{ (a) b', '{ a = "} b"'];
+  equal(queries.filter(isPlain), []);
+});
+
+test('a filter is added to a typed text, and removed from it', () => {
+  const [plain, filtered] = ['{ words("a") }', '{ words("a") && resource.service.name = "orders" }'];
+  equal(retyped('a', plain, filtered), 'a service=orders');
+  equal(retyped('service=orders a', filtered, plain), 'a');
 });
 
 test('old links have strings that stand alone as words', () => {
@@ -24,6 +41,6 @@ test('words are conditions of the builder', () => {
 test('results ask for details besides the hints of the user', () => {
   equal(
     withKnown('{ } with (order="newest")', true).replace(/^.*with/, ''),
-    ' (order="newest", order="duration", details=true, scan_traces=20000000)',
+    ' (order="newest", order="duration", details=true, jobs=true, excerpt=80, scan_traces=20000000)',
   );
 });

@@ -13,6 +13,8 @@ export interface Side {
 export interface Sides {
   current: Side;
   baseline: Side;
+  /** Whether they are two runs of an application, between which a few requests show a change. */
+  areRuns?: boolean;
 }
 
 export interface Finding {
@@ -109,7 +111,8 @@ export interface ChangedAttributes extends Pick<Changes, 'values' | 'warnings'> 
 
 /** Compares two sides, without their attributes. */
 export function changesOf(sides: Sides, signal: AbortSignal): Promise<Changes> {
-  return askDiagnosis('api/changes', { ...parametersOf(sides), attributes: 'false', quick: 'true' }, signal);
+  const runs = sides.areRuns ? 'true' : undefined;
+  return askDiagnosis('api/changes', { ...parametersOf(sides), runs, attributes: 'false', quick: 'true' }, signal);
 }
 
 /** Reads the attributes for a comparison of two sides. */

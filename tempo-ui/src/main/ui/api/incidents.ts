@@ -38,7 +38,7 @@ export interface Incident {
   /** One of the affected spans. */
   example: Example | null;
   /** The version of the affected spans, if that was new. */
-  release: { version: string } | null;
+  release: { version: string; previous: string; startUnixMs: number } | null;
   /** Other changes that belong to the same fault. */
   consequences: string[];
   /** The times, in unix seconds, for which `/api/changes` has its figures. */

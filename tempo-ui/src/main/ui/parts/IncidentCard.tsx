@@ -9,6 +9,17 @@ export function titleOf({ title, startUnixMs }: Incident): string {
   return title.replace(/(?<= since )[\d:]+ UTC$/, time(startUnixMs));
 }
 
+/** The title of an incident, with the statement of an N+1 query in monospace. */
+export function Title({ incident }: { incident: Incident }) {
+  const [, words = titleOf(incident), statement] = /^(.* N\+1 query: )(.*)$/.exec(incident.title) ?? [];
+  return (
+    <>
+      {visible(words)}
+      {statement && <code>{visible(statement)}</code>}
+    </>
+  );
+}
+
 export function factsOf(incident: Incident): string[] {
   const { release, occurrences, firstStartUnixMs } = incident;
   return [
@@ -26,7 +37,10 @@ export function IncidentCard({ incident, view }: { incident: Incident; view: Vie
   const message = cause && !title.endsWith('”') && shortened(cause.message, 60);
   return (
     <a class={`incident ${severity}${isOver ? ' ended' : ''}`} href={incidentLink(incident, view)}>
-      <b>{visible(title)}</b> <small>{visible([severity, ...factsOf(incident)].join(' · '))}</small>
+      <b>
+        <Title incident={incident} />
+      </b>{' '}
+      <small>{visible([severity, ...factsOf(incident)].join(' · '))}</small>
       <span>{visible([harm, figure, message].filter(Boolean).join(' · '))}</span>
     </a>
   );

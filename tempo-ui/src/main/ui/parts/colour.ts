@@ -27,7 +27,10 @@ function colourOf(service: string): number {
   if (!taken.has(service) && taken.size < COLOURS) {
     const used = new Set(taken.values());
     const next = [...Array(COLOURS).keys()].map((step) => (indexOf(service) + step) % COLOURS);
-    taken.set(service, next.find((index) => !used.has(index))!);
+    taken.set(
+      service,
+      next.find((index) => !used.has(index))!,
+    );
   }
   return taken.get(service) ?? indexOf(service);
 }

@@ -131,7 +131,13 @@ export function QueryBar({ view, action, failure, onAgain }: Props) {
           </p>
         )}
         {(!mistake || filterOf(query)) && (
-          <Builder isLabelled={isChip} isFolded={action !== 'Search'} query={draft && filterOf(draft) ? draft : query} range={range} onRun={applyFilter} />
+          <Builder
+            isLabelled={isChip}
+            isFolded={action !== 'Search'}
+            query={draft && filterOf(draft) ? draft : query}
+            range={range}
+            onRun={applyFilter}
+          />
         )}
         {text !== query && (
           <code class="translation" title={visible(query)}>

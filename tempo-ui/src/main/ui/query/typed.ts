@@ -1,5 +1,5 @@
 import { fieldName } from '../api/fields';
-import { conditionText, filterOf, splitExclusion, type Condition } from './conditions';
+import { conditionText, filterOf, queryOf, splitExclusion, type Condition } from './conditions';
 import { stagesOf, written } from './stages';
 import { wordsOf } from './tokens';
 import { plain } from './words';
@@ -72,10 +72,13 @@ export function splitTyped(typed: string): { traceQl: string; text: string } {
 /** Narrows a query to the traces that another one finds too. */
 export function withTracesOf(query: string, other: string): string {
   const stages = stagesOf(query);
-  const grouped = (spans: string) => (filterOf(spans) ? spans : `(${spans})`);
   const { stage, rest } = splitExclusion(other);
   const wanted = [stages.spans, rest].filter((spans) => !/^(\{\s*\})?$/.test(spans));
-  const both = wanted.length > 1 ? wanted.map(grouped).join(' && ') : wanted[0];
+  const both = wanted.every((spans) => filterOf(spans))
+    ? queryOf(wanted.flatMap((spans) => filterOf(spans)!))
+    : wanted.length > 1
+      ? wanted.map((spans) => `(${spans})`).join(' && ')
+      : wanted[0];
   return written({ ...stages, spans: [stage, both].filter(Boolean).join(' | ') });
 }
 

@@ -62,8 +62,7 @@ export function CallTree({ changes: { tree, findings, omittedNodes } }: { change
                         {isOpen ? '▾' : '▸'}
                       </button>
                     )}
-                    <Service name={node.service || 'unnamed'} />{' '}
-                    <Operation name={node.operation} peer={node.peer} />
+                    <Service name={node.service || 'unnamed'} /> <Operation name={node.operation} peer={node.peer} />
                     {node.depth === 0 && (
                       <span class="hint">{` ${node.baseline?.requests ?? 0} → ${count(node.current?.requests ?? 0, 'request')} in the sample`}</span>
                     )}

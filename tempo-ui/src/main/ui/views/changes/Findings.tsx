@@ -71,11 +71,7 @@ export function Findings({
                 )}
               </Sentence>
               <span class="links">
-                {example && (
-                  <a href={linkTo({ ...times, q: query, p: 'trace', id: example.traceID, span })}>
-                    Example
-                  </a>
-                )}
+                {example && <a href={linkTo({ ...times, q: query, p: 'trace', id: example.traceID, span })}>Example</a>}
                 {example && baselineExample && (
                   <a
                     href={linkTo({ p: 'compare', a: baselineExample.traceID, b: example.traceID })}
@@ -114,7 +110,9 @@ export function Findings({
                 <details class="shared">
                   <summary>{count(consequences.length, 'consequence')}</summary>
                   {consequences.map((one) => (
-                    <p><Sentence finding={one} node={nodes.get(one.nodes[0] ?? -1)} /></p>
+                    <p>
+                      <Sentence finding={one} node={nodes.get(one.nodes[0] ?? -1)} />
+                    </p>
                   ))}
                 </details>
               )}
@@ -133,7 +131,15 @@ export function Findings({
 }
 
 /** The text of a finding in two columns: the operation of its node, and the figures. */
-function Sentence({ finding: { text }, node, children }: { finding: Finding; node: CallNode | undefined; children?: ComponentChildren }) {
+function Sentence({
+  finding: { text },
+  node,
+  children,
+}: {
+  finding: Finding;
+  node: CallNode | undefined;
+  children?: ComponentChildren;
+}) {
   const name = node && `${`${node.service} ${node.operation}`.trim()}${node.peer && ` to ${node.peer}`}: `;
   // A very large tree may lack the node.
   return !node || !text.startsWith(name!) ? (

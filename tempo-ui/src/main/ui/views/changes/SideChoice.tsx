@@ -23,7 +23,13 @@ const BASELINES: Record<Against, string> = {
   rest: 'the rest',
   version: 'another version',
 };
-const WHOLE_TIME = { selstart: undefined, selend: undefined, basestart: undefined, baseend: undefined, runs: undefined };
+const WHOLE_TIME = {
+  selstart: undefined,
+  selend: undefined,
+  basestart: undefined,
+  baseend: undefined,
+  runs: undefined,
+};
 
 /** Chooses the two sides. */
 export function SideChoice({
@@ -92,7 +98,7 @@ function Times({
   const against = againstOf(view);
   const now = against === 'before' ? latestOf(range) : range;
   const latest = `The last ${duration(1e9 * (now.end - now.start))}`;
-  const choices = [
+  const choices: { text: string; to: View }[] = [
     ...(restart
       ? [
           {

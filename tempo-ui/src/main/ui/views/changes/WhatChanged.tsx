@@ -127,8 +127,9 @@ function Comparison({
   const incident = incidents.find((one) => String(one.compared?.start) === view.selstart);
   const isElsewhere = ({ service, kind }: { service: string; kind: string }) =>
     Number(service !== incident?.service) + Number(kind !== incident?.kind);
-  const findings = [...(value?.changes.findings ?? [])]
-    .sort((a, b) => (incident ? isElsewhere(a) - isElsewhere(b) : 0));
+  const findings = [...(value?.changes.findings ?? [])].sort((a, b) =>
+    incident ? isElsewhere(a) - isElsewhere(b) : 0,
+  );
   const hasBothSides = value && isComparable(value.changes);
   // Whoever asks what sets some errors apart knows the errors already, and the findings would only repeat them.
   const leadsWithAttributes = against === 'rest' && asksForErrors(query);

@@ -46,7 +46,9 @@ export function attributesOf(sides: Sides, { values }: Changes): AttributeDiffer
     values.map((operation) => ({ operation, ...comparisonOf(operation.current, operation.baseline) })),
     current!.filter((word) => !baseline!.includes(word)),
   );
-  return differences.filter(({ field, values }) => !sides.areRuns || !(OF_RUN.test(field) || UUID.test(values[0]!.text)));
+  return differences.filter(
+    ({ field, values }) => !sides.areRuns || !(OF_RUN.test(field) || UUID.test(values[0]!.text)),
+  );
 }
 
 /**

@@ -203,7 +203,9 @@ function Differences({ first, second, both }: { first: OpenTrace; second: OpenTr
       {failure !== undefined && <Problem failure={failure} />}
       <p class="verdict">
         <b>{outcome}</b>
-        {isAlike ? 'Both took about as long.' : `The second took ${duration(Math.abs(by))} ${by > 0 ? 'longer' : 'less'}.`}
+        {isAlike
+          ? 'Both took about as long.'
+          : `The second took ${duration(Math.abs(by))} ${by > 0 ? 'longer' : 'less'}.`}
       </p>
       {!isAlike && <Causes both={both} by={by} />}
       <div class="tools">
@@ -303,7 +305,8 @@ function Causes({ both: { trace, causes }, by }: { both: Comparison; by: number 
         <li>
           <b class={cause.by > 0 ? 'longer' : 'shorter'}>{signed(cause.by)}</b>
           <span>
-            <Service name={trace.texts[cause.service] || 'unnamed'} /> <Operation name={shortened(trace.texts[cause.name] ?? '', 160)} />
+            <Service name={trace.texts[cause.service] || 'unnamed'} />{' '}
+            <Operation name={shortened(trace.texts[cause.name] ?? '', 160)} />
           </span>
         </li>
       ))}

@@ -65,9 +65,7 @@ export function GroupChoices({ view, by, of, range }: { view: View; by: string; 
           <option value="spans">all spans</option>
         </select>
       </label>
-      <p class="hint">
-        A request counts once in each service that serves it.
-      </p>
+      <p class="hint">A request counts once in each service that serves it.</p>
     </header>
   );
 }

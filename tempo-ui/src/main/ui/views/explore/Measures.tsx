@@ -1,4 +1,5 @@
 import { useEffect, useMemo } from 'preact/hooks';
+import type { Incident } from '../../api/incidents';
 
 import { labelOf, spansIn, unitOf, type Series } from '../../api/metrics';
 import { SERVICE, type Release } from '../../api/releases';
@@ -18,8 +19,17 @@ import type { Step } from './trend';
 
 const MOST_LINES = 6;
 
+interface Props {
+  view: View;
+  range: Range;
+  /** The incidents that the charts mark. */
+  incidents?: Incident[];
+  /** Whether the charts mark the releases of a service; by default, those of all. */
+  isMarked?(service: string): boolean;
+}
+
 /** Rate, errors and duration of the spans that match a query, over time and in groups. On a service's page, these are its operations. */
-export function Measures({ view, range }: { view: View; range: Range }) {
+export function Measures({ view, range, incidents, isMarked = () => true }: Props) {
   const isOfService = view.p === 'service';
   const query = view.q ?? '';
   const of = view.of ?? (isOfService || leavesSpansOpen(query) ? 'requests' : 'spans');
@@ -43,7 +53,7 @@ export function Measures({ view, range }: { view: View; range: Range }) {
   }, [value]);
   // All else is asked for at once, and again if the spans fill only a small part of the range.
   const shown = value?.part ?? range;
-  const { value: releases } = useReleases(shown);
+  const marks = { releases: useReleases(shown).value?.filter(({ service }) => isMarked(service)), incidents };
   const namesService = query.includes(SERVICE) || query.includes(FULL_SERVICE);
   const by = view.by ?? (namesService ? 'name' : SERVICE);
   const order = ORDERS[view.order ?? ''] ? view.order! : 'count';
@@ -76,21 +86,9 @@ export function Measures({ view, range }: { view: View; range: Range }) {
         <div class={running ? 'charts older' : 'charts'}>
           {view.by ? (
             <>
-              <Chart title={title} series={lines('rate')} range={value.range} unit="per second" releases={releases} />
-              <Chart
-                title="Errors"
-                series={lines('failing')}
-                range={value.range}
-                unit="per second"
-                releases={releases}
-              />
-              <Chart
-                title="Duration, p95"
-                series={lines('p95')}
-                range={value.range}
-                unit="seconds"
-                releases={releases}
-              />
+              <Chart title={title} series={lines('rate')} range={value.range} unit="per second" {...marks} />
+              <Chart title="Errors" series={lines('failing')} range={value.range} unit="per second" {...marks} />
+              <Chart title="Duration, p95" series={lines('p95')} range={value.range} unit="seconds" {...marks} />
             </>
           ) : (
             <>
@@ -99,13 +97,13 @@ export function Measures({ view, range }: { view: View; range: Range }) {
                 series={value.series}
                 range={value.range}
                 unit="per second"
-                releases={releases}
+                {...marks}
                 totals={{ all: `${value.all.toLocaleString('en')} in all` }}
               />
               <Measure
                 title="Errors"
                 answer={errors}
-                releases={releases}
+                {...marks}
                 bad
                 totalsOf={([series = {}], part) => {
                   const failed = spansIn(series, part);
@@ -117,7 +115,7 @@ export function Measures({ view, range }: { view: View; range: Range }) {
               <Measure
                 title="Duration"
                 answer={durations}
-                releases={releases}
+                {...marks}
                 totalsOf={(series) =>
                   Object.fromEntries(
                     series.map((one) => [
@@ -168,6 +166,7 @@ interface MeasureProps {
   title: string;
   answer: ReturnType<typeof useSeries>;
   releases: Release[] | undefined;
+  incidents: Incident[] | undefined;
   bad?: boolean;
   totalsOf(series: Series[], range: Range): Record<string, string>;
 }

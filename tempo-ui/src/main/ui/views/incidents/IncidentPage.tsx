@@ -6,7 +6,7 @@ import type { Unit } from '../../api/metrics';
 import { search as searchTraces, type SearchAnswer } from '../../api/search';
 import { visible } from '../../api/values';
 import { Chart } from '../../parts/Chart';
-import { factsOf, titleOf } from '../../parts/IncidentCard';
+import { factsOf, Title, titleOf } from '../../parts/IncidentCard';
 import { changesLink, periodOf, rangeOfIncident } from '../../parts/incidents';
 import { Loading, Problem, Warnings } from '../../parts/Parts';
 import { serviceLink } from '../../parts/services';
@@ -66,11 +66,13 @@ export function IncidentPage({ view }: { view: View }) {
   const { cause, example, severity, service } = incident;
   const range = rangeOfIncident(incident, incident.chart!.startUnixMs / 1000);
   const during = { start: String(range.start), end: String(range.end) };
+  // A link to one of many equal calls would unfold them all.
+  const span = incident.kind === 'more_calls' ? undefined : example?.spanID;
   return (
     <article class="incident-page">
       <header>
         <h2>
-          <small class={`severity ${severity}`}>{severity}</small> {visible(titleOf(incident))}
+          <small class={`severity ${severity}`}>{severity}</small> <Title incident={incident} />
         </h2>
         <p class="hint">{visible(factsOf(incident).join(' · '))}</p>
         {!incident.ongoing && Date.now() - incident.endUnixMs < DAY_MILLIS && (
@@ -93,7 +95,7 @@ export function IncidentPage({ view }: { view: View }) {
           {!cause && example && (
             <>
               {' · '}
-              <a href={linkTo({ p: 'trace', id: example.traceID, span: example.spanID })}>An example</a>
+              <a href={linkTo({ p: 'trace', id: example.traceID, span })}>An example</a>
             </>
           )}
         </p>
@@ -132,7 +134,7 @@ function Recurrence({ incident, view }: { incident: Incident; view: View }) {
   ) : null;
 }
 
-function Figure({ incident: { chart, cause, affectedQuery } }: { incident: Incident }) {
+function Figure({ incident: { chart, cause, affectedQuery, service, release } }: { incident: Incident }) {
   const { title, startUnixMs, stepMs, values } = chart!;
   const [unit, factor] = UNITS[chart!.unit];
   const range = useMemo(
@@ -150,6 +152,7 @@ function Figure({ incident: { chart, cause, affectedQuery } }: { incident: Incid
       title={visible(title)}
       bad={cause !== null}
       height={160}
+      releases={release ? [{ ...release, service, at: release.startUnixMs / 1000 }] : []}
       onZoom={({ start, end }) => show({ q: affectedQuery, start: String(start), end: String(end) })}
     />
   );

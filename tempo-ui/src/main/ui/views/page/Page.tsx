@@ -23,7 +23,6 @@ const VIEWS: Record<string, ReturnType<typeof later>> = {
   explore: later(() => import('../explore/Explore').then((view) => view.Explore)),
   service: later(() => import('../service/ServicePage').then((view) => view.ServicePage)),
   map: later(() => import('../map/ServiceMap').then((view) => view.ServiceMap)),
-  live: later(() => import('../live/Live').then((view) => view.Live)),
   compare: later(() => import('../compare/Compare').then((view) => view.Compare)),
   status: later(() => import('../status/Status').then((view) => view.Status)),
 };
@@ -64,8 +63,8 @@ export function Page() {
     return () => removeEventListener('keydown', pressed);
   }, []);
   const [nextTheme, theme] = THEMES[settings.theme];
-  const page = pageOf(view, settings);
-  const tab = page === 'live' ? 'search' : page === 'service' ? 'explore' : page;
+  const page = pageOf(view);
+  const tab = page === 'service' ? 'explore' : page;
   const Shown = VIEWS[page] ?? Search;
   const isTraceQl = useTraceQl(view);
   return (
@@ -85,7 +84,7 @@ export function Page() {
           {LINKS.map(([name, text]) => (
             <a
               key={name}
-              href={addressOf({ ...chosenIn(view), p: name !== 'search' ? name : settings.live ? 'live' : undefined })}
+              href={addressOf({ ...chosenIn(view), p: name !== 'search' ? name : undefined })}
               aria-current={tab === name ? 'page' : undefined}
             >
               {text}
@@ -131,12 +130,10 @@ export function Page() {
   );
 }
 
-function pageOf(view: View, { live }: Settings): string {
+function pageOf(view: View): string {
   const { p, tab, incident, opened, group } = view;
-  if (Object.keys(view).every((name) => name === 'tenant')) {
-    return live ? 'live' : 'search';
-  }
   // Saved links may name the comparison as a tab of `explore`, or an incident or error that was open on Search.
+  // An unknown page, such as the former `live`, is Search.
   const wanted =
     p === 'explore' && tab === 'explain' ? 'changes' : (p ?? (incident || opened ? 'incidents' : group && 'errors'));
   return wanted && (wanted === 'trace' || VIEWS[wanted]) ? wanted : 'search';

@@ -130,7 +130,13 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
                 />
               </label>
             )}
-            <Row trace={trace} service={serviceOf(trace)} longest={longest} runs={unfolded ? undefined : fold.runs.get(trace.traceID)} view={view} />
+            <Row
+              trace={trace}
+              service={serviceOf(trace)}
+              longest={longest}
+              runs={unfolded ? undefined : fold.runs.get(trace.traceID)}
+              view={view}
+            />
             {trace.cause && (
               <a class="cause" href={traceLink(trace, view, trace.cause.spanID)}>
                 <Failure origin={trace.cause} label={outcomeLabel(trace)} />
@@ -262,7 +268,8 @@ function Matches({ trace, view }: { trace: FoundTrace; view: View }) {
     (span.spanID === trace.cause?.spanID
       ? (span.attributes ?? []).every(({ key }) => known.includes(key) || OF_ERROR.test(key))
       : (span.attributes ?? []).every(({ key }) => known.includes(key)) &&
-        span.name === trace.rootTraceName && textAt(span.attributes, 'service.name') === trace.rootServiceName);
+        span.name === trace.rootTraceName &&
+        textAt(span.attributes, 'service.name') === trace.rootServiceName);
   return (trace.spanSets ?? [])
     .filter((one) => !repeats(one))
     .map(({ spans = [], matched = 0, attributes = [] }) => (

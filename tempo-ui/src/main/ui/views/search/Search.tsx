@@ -70,7 +70,10 @@ export function Search() {
     document.title = query ? `${view.label ?? typedIn(view)} – tempo` : 'tempo';
   }, [query, view.label, view.typed]);
 
-  const traces = useMemo(() => view.order === 'longest' ? (answer.traces ?? []) : newestFirst(answer.traces ?? []), [answer.traces, view.order]);
+  const traces = useMemo(
+    () => (view.order === 'longest' ? (answer.traces ?? []) : newestFirst(answer.traces ?? [])),
+    [answer.traces, view.order],
+  );
   const more =
     settled !== undefined ||
     answer.nextPage !== undefined ||
@@ -114,12 +117,19 @@ export function Search() {
               </a>
             )}
             {isOpenEnded && (
-              <button type="button" class={paused ? 'main pause' : 'quiet pause'} onClick={() => (paused ? again() : setPaused(true))}>
+              <button
+                type="button"
+                class={paused ? 'main pause' : 'quiet pause'}
+                onClick={() => (paused ? again() : setPaused(true))}
+              >
                 {paused ? 'Resume' : 'Pause'}
               </button>
             )}
             <AddColumn view={view} />
-            <Copy text={() => fixedAddress(view, settled ?? range)} label="Copy a link to these results, with fixed times">
+            <Copy
+              text={() => fixedAddress(view, settled ?? range)}
+              label="Copy a link to these results, with fixed times"
+            >
               Copy link
             </Copy>
             <Clear />
@@ -136,11 +146,15 @@ export function Search() {
       )}
       {answer.nextPage !== undefined && (
         <p class="more">
-          <button type="button" disabled={running} onClick={() => {
-            // An update would bring back the first page.
-            setPaused(true);
-            showMore();
-          }}>
+          <button
+            type="button"
+            disabled={running}
+            onClick={() => {
+              // An update would bring back the first page.
+              setPaused(true);
+              showMore();
+            }}
+          >
             {answer.message ? 'Search further' : 'Show more'}
           </button>
         </p>

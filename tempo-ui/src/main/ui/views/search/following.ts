@@ -74,10 +74,10 @@ export function useFollowing(
     };
 
     void (async () => {
-      for (let took = 0, isDue = false; follows && !signal.aborted; ) {
+      for (let took = [0, 0], isDue = false; follows && !signal.aborted;) {
         const isBusy = latest.current.state.settled !== undefined;
-        // A slow query keeps the server busy for no more than a tenth of the time.
-        await pauseUntilIdle(Math.max(isBusy ? BUSY_EVERY_MILLIS : EVERY_MILLIS, 10 * took));
+        // A slow query keeps the server busy for no more than a tenth of the time. A single slow response is ignored.
+        await pauseUntilIdle(Math.max(isBusy ? BUSY_EVERY_MILLIS : EVERY_MILLIS, 10 * Math.min(...took)));
         let began = performance.now();
         try {
           isDue ||= isBusy || (await hasNews(latest.current.state));
@@ -94,7 +94,7 @@ export function useFollowing(
         } catch {
           // The list stays as it is, and the next round tries again.
         }
-        took = performance.now() - began;
+        took = [took[1]!, performance.now() - began];
       }
     })();
     return () => control.abort();

@@ -71,7 +71,12 @@ export function useSearch(
   limit: number,
   run: number,
   restored?: SearchState,
-): { state: SearchState; asked: Range; showMore(): void; refresh(signal: AbortSignal, isWanted: () => boolean): Promise<boolean> } {
+): {
+  state: SearchState;
+  asked: Range;
+  showMore(): void;
+  refresh(signal: AbortSignal, isWanted: () => boolean): Promise<boolean>;
+} {
   const [state, setState] = useState<SearchState>(
     restored ?? { answer: {}, query: view.q, range: rangeOf(view), running: true },
   );
@@ -214,7 +219,7 @@ async function pageOf(request: SearchRequest, signal: AbortSignal, show?: (soFar
 /** Adds pages until the list has as many requests as were asked for, however many of its traces are folded. */
 async function filled(first: SearchAnswer, request: SearchRequest, query: string, signal: AbortSignal) {
   let answer = first;
-  for (let read = request.limit; answer.nextPage && !answer.message && read < MOST_TRACES; ) {
+  for (let read = request.limit; answer.nextPage && !answer.message && read < MOST_TRACES;) {
     const found = folded(answer.traces ?? [], query).requests;
     if (found >= request.limit || found === answer.traces?.length) {
       break;

@@ -1,18 +1,20 @@
 import type { Edge } from '../../api/map';
 import { Problem, Warnings } from '../../parts/Parts';
 import { isNodeOf } from '../../parts/services';
-import { useAnswer } from '../../state/answer';
+import type { Answer } from '../../state/answer';
 import { Figures, Name } from '../map/CallCells';
-import { callsOf } from './calls';
+import type { callsOf } from './calls';
 import type { PartProps } from './part';
 import { Queries } from './Queries';
 
 /** The callers and the dependencies of a service, with the figures of the map, and its queries. */
-export function Neighbours({ service, spans, range, view }: PartProps) {
-  const { value, failure, running } = useAnswer(
-    (signal) => callsOf({ service, spans, range, view }, signal),
-    [spans, range, view.tenant],
-  );
+export function Neighbours({
+  service,
+  spans,
+  range,
+  view,
+  calls: { value, failure, running },
+}: PartProps & { calls: Answer<Awaited<ReturnType<typeof callsOf>>> }) {
   if (!value) {
     return failure === undefined ? null : <Problem failure={failure} part="No callers and dependencies" />;
   }
@@ -22,7 +24,7 @@ export function Neighbours({ service, spans, range, view }: PartProps) {
   const table = (title: string, edges: Edge[], end: 'from' | 'to') => (
     <section>
       <h3>
-        {title} {edges.length === 0 && <small class="hint">None that sent or appear in spans.</small>}
+        {title} {edges.length === 0 && <small class="hint">None in this time.</small>}
       </h3>
       {edges.length > 0 && (
         <table class="calls">

@@ -1,10 +1,10 @@
 import { useEffect } from 'preact/hooks';
 
-import { incidentsOf } from '../../api/incidents';
+import { incidentsOf, type Incident, type Incidents } from '../../api/incidents';
 import { useMeasurable } from '../../api/server';
 import { visible } from '../../api/values';
 import { ClockNote } from '../../parts/ClockNote';
-import { shortened } from '../../parts/format';
+import { count, shortened } from '../../parts/format';
 import { CoarseIncidents, IncidentCard } from '../../parts/IncidentCard';
 import { Loading, OnlyTheLast, Problem, Service, Warnings } from '../../parts/Parts';
 import { serviceCondition } from '../../parts/services';
@@ -12,12 +12,14 @@ import { Working } from '../../parts/Working';
 import { narrowed, splitExclusion } from '../../query/conditions';
 import { RangeField } from '../../query/RangeField';
 import { stagesOf } from '../../query/stages';
-import { useAnswer } from '../../state/answer';
+import { useAnswer, type Answer } from '../../state/answer';
 import { useNotes } from '../../state/partial';
-import type { Range } from '../../state/range';
 import { change, linkTo, useView, type View } from '../../state/url';
 import { Measures } from '../explore/Measures';
+import { callsOf } from './calls';
 import { Neighbours } from './Neighbours';
+import type { PartProps } from './part';
+import { dependsOn, incidentsAffecting } from './related';
 import { TopErrors } from './TopErrors';
 
 /** One service: its incidents, requests, operations, errors, callers and dependencies. */
@@ -62,12 +64,7 @@ export function ServicePage() {
       <OnlyTheLast length={only} />
       <Warnings texts={notes} />
       {range ? (
-        <div key={service}>
-          <OpenIncidents service={service} query={query} range={range} view={view} />
-          <Measures view={{ ...view, q: spans }} range={range} />
-          <TopErrors service={service} spans={spans} range={range} view={view} />
-          <Neighbours service={service} spans={spans} range={range} view={view} />
-        </div>
+        <Content key={service} service={service} spans={spans} range={range} view={view} />
       ) : (
         <Loading text="Counting …" />
       )}
@@ -75,38 +72,61 @@ export function ServicePage() {
   );
 }
 
-/** They are looked for in all traces of the query, so that they have the same figures as on the other pages. */
-function OpenIncidents({ service, query, range, view }: { service: string; query: string; range: Range; view: View }) {
-  const { value, failure } = useAnswer(
-    (signal) => incidentsOf(query, range, signal, { quick: true }),
-    [query, range, view.tenant],
-    { inBackground: true },
+function Content(props: PartProps) {
+  const { service, spans, range, view } = props;
+  const calls = useAnswer((signal) => callsOf(props, signal), [spans, range, view.tenant]);
+  const query = stagesOf(view.q ?? '').spans;
+  // They are looked for in all traces of the query, so that they have the same figures as on the other pages.
+  const found = useAnswer((signal) => incidentsOf(query, range, signal, { quick: true }), [query, range, view.tenant], {
+    inBackground: true,
+  });
+  const graph = calls.value ?? { nodes: [], edges: [] };
+  const incidents = incidentsAffecting(service, graph, found.value?.incidents ?? []);
+  return (
+    <div>
+      <Affecting found={found} incidents={incidents} isLoading={!calls.value && calls.running} view={view} />
+      <Measures view={{ ...view, q: spans }} range={range} incidents={incidents} isMarked={dependsOn(service, graph)} />
+      <TopErrors {...props} />
+      <Neighbours {...props} calls={calls} />
+    </div>
   );
-  const own = value?.incidents.filter((incident) => incident.service === service) ?? [];
-  const open = own.filter(({ ongoing }) => ongoing);
-  const others = (value?.incidents.filter(({ ongoing }) => ongoing).length ?? 0) - open.length;
-  const rest = [
-    own.length > open.length && `${own.length - open.length} ended`,
-    others > 0 && `${others} ongoing in other services`,
-  ].filter(Boolean);
+}
+
+const MOST_INCIDENTS = 3;
+
+interface AffectingProps {
+  found: Answer<Incidents>;
+  /** Those of the service and its dependencies. */
+  incidents: Incident[];
+  /** Whether the dependencies are not known yet. */
+  isLoading: boolean;
+  view: View;
+}
+
+function Affecting({ found: { value, failure }, incidents, isLoading, view }: AffectingProps) {
+  const isMinor = ({ severity, ongoing }: Incident) => Number(severity === 'minor' && !ongoing);
+  const shown = [...incidents].sort((a, b) => isMinor(a) - isMinor(b)).slice(0, MOST_INCIDENTS);
+  const all = value?.incidents.length ?? 0;
   return (
     <section class="service-incidents" aria-label="Incidents">
-      {open.map((incident) => (
+      {shown.map((incident) => (
         <IncidentCard incident={incident} view={view} />
       ))}
       {failure !== undefined ? (
         <Problem failure={failure} part="Not checked for incidents" />
       ) : (
         <p class="hint">
-          {!value ? 'Looking for incidents …' : open.length === 0 && 'No open incident begins in this service. '}
-          {rest.length > 0 && (
+          {!value || isLoading
+            ? 'Looking for incidents …'
+            : shown.length === 0 && 'No incident affects this service in this time. '}
+          {all > shown.length && (
             <a href={linkTo({ p: 'incidents', q: view.q, since: view.since, start: view.start, end: view.end })}>
-              {`All incidents: ${rest.join(', ')}`}
+              {`${count(all, 'incident')} in all services`}
             </a>
           )}
         </p>
       )}
-      {open.length > 0 && <CoarseIncidents found={value} />}
+      {shown.length > 0 && <CoarseIncidents found={value} />}
       <Warnings texts={value?.warnings} />
     </section>
   );

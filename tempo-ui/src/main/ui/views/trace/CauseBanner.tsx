@@ -13,7 +13,9 @@ export function CauseBanner({ diagnosis, onSelect }: { diagnosis: Diagnosis; onS
   }
   const others = otherErrors.filter((origin) => origin !== first);
   // The errors above the cause are news only if they are in another service, or say more than a status.
-  const hasChain = cause?.chain?.slice(0, -1).some(({ serviceName, message = '' }) => serviceName !== cause.serviceName || !/^(HTTP \d+)?$/.test(message));
+  const hasChain = cause?.chain
+    ?.slice(0, -1)
+    .some(({ serviceName, message = '' }) => serviceName !== cause.serviceName || !/^(HTTP \d+)?$/.test(message));
   return (
     <>
       <button

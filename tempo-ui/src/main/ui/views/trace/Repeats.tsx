@@ -19,7 +19,9 @@ export function Repeats({ open }: { open: OpenTrace }) {
         <li>
           <a href={linkTo({ ...view, tab: undefined, find: operationOf(trace, place) })} title="Find these spans">
             <b>{`${calls.toLocaleString('en')} ×`}</b> <Service name={serviceOf(trace, place)} />{' '}
-            <b><Operation name={shortened(operationOf(trace, place), 160)} /></b>
+            <b>
+              <Operation name={shortened(operationOf(trace, place), 160)} />
+            </b>
             {`, ${duration(time)}, ${amount(time / trace.duration, 'share')} of the trace`}
           </a>
         </li>

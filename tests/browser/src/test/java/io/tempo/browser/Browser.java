@@ -265,6 +265,11 @@ final class Browser implements AutoCloseable {
         target(selector, text).click();
     }
 
+    /** Moves the pointer onto an element. */
+    void point(String selector) {
+        new Actions(driver).moveToElement(target(selector, "")).perform();
+    }
+
     /** Replaces the text of a field, then presses Enter. */
     void enter(String selector, String text) {
         WebElement field = target(selector, "");

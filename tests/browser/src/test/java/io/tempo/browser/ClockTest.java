@@ -39,22 +39,14 @@ class ClockTest {
     }
 
     @Test
-    void aListThatIsNotByTimeOffersNewTraces(Browser browser) throws Exception {
+    void aListThatIsNotByTimeIsUpdatedToo(Browser browser) throws Exception {
         fail("kettle", "no water");
         browser.open(tempo.address("/ui/?q=service=kettle&order=longest"));
-        browser.see("#query", "{ resource.service.name = \"kettle\" }");
+        browser.point(".brand");
+        browser.see(".translation", "{ resource.service.name = \"kettle\" }");
         browser.see(".found", "no water");
         fail("kettle", "no power");
-        browser.see(".fresh", "1 new trace");
-        assertThat(browser.count(".found > li")).isEqualTo(1);
-        browser.click(".fresh", "");
         browser.see(".found", "no power");
-        browser.click(".live-switch", "");
-        browser.see(".live-switch[aria-checked=true]:focus", "");
-        browser.see("nav [aria-current]", "Search");
-        browser.click(".found a", "Heat");
-        browser.click("nav a", "Search");
-        browser.click(".live-switch[aria-checked=true]", "");
     }
 
     @Test

@@ -34,6 +34,7 @@ class DailyLoopTest {
                 var _ = browser.visit(own.address("/ui/"))) {
             tempo = own;
             browser.see(".nothing", "Waiting for the first span");
+            browser.point(".brand");
             send("/shelves/1", 25, 20);
             browser.see(".found > li:first-child .path", "/shelves/1");
             send("/shelves/2", 15, 0);
@@ -51,13 +52,13 @@ class DailyLoopTest {
         browser.see(".summary", "Copy link");
         browser.awaitAnswer("Clear-");
         browser.awaitIdle();
-        assertThat(browser.see(".summary", "").getText()).doesNotContain("Clear");
+        assertThat(browser.see(".summary", "").getText()).doesNotContain("Delete");
     }
 
     private void aFilterStaysInPlace(Browser browser) {
         var before = browser.see(".run", "").getRect();
         browser.enter(".builder input", "library");
-        browser.see("#query", "resource.service.name");
+        browser.see("#query", "service=library");
         browser.see(".builder .chip", "Service");
         assertThat(browser.see(".run", "").getRect()).isEqualTo(before);
         browser.see(".summary", "spans match");
@@ -81,7 +82,8 @@ class DailyLoopTest {
         browser.click(".found > li:first-child .choose", "");
         browser.click(".found > li:last-child .choose", "");
         browser.click(".summary a", "Compare both");
-        browser.see(".verdict", "100 ms less, mostly because of library " + AUTHORS);
+        browser.see(".verdict", "100 ms less");
+        browser.see(".causes", "library " + AUTHORS);
         browser.see(".row", "20 → 0 rounds");
         browser.see(".row .about", "SELECT * FROM books");
         assertThat(browser.count(".row")).isEqualTo(4);
@@ -102,7 +104,7 @@ class DailyLoopTest {
 
     private void clearKeepsWhatArrivesLater(Browser browser) throws Exception {
         browser.click("nav a", "Search");
-        browser.click(".summary button", "Clear");
+        browser.click(".summary button", "Delete all traces");
         browser.see("dialog[open] h2", "Delete 20 traces?");
         send("/shelves/future", -2 * 86_400, 0);
         browser.click("dialog[open] button", "Delete");

@@ -65,7 +65,7 @@ class ExploreTest {
         // The address that the comparison had as a tab of Explore.
         browser.open(tempo.address("/ui/?p=explore&tab=explain&q=%7B%20status%20=%20error%20%7D"));
         browser.see(".against option:checked", "the rest");
-        browser.see(".sides", "Current 100% failed of 3 traces");
+        browser.see(".sides", "Current 100% failed of 3 requests");
         browser.see(".sides .keys:last-child", "Baseline 0% failed");
 
         browser.see(".call-tree", "POST /v2/charges");
@@ -109,30 +109,6 @@ class ExploreTest {
         browser.click(".calls tbody a", "payment");
         browser.see(".service-heading", "payment");
         browser.see(".charts", "Duration");
-    }
-
-    @Test
-    void newTracesAppearUnlessTheListIsPaused(Browser browser, RunningTempo tempo)
-            throws Exception {
-        browser.open(tempo.address("/ui/?p=live&q=%7B%20name%20=%20%22Brew%22%20%7D"));
-        browser.see(".loading", "Waiting");
-        browser.awaitAnswer("cursor=0"); // traces that arrive before this response are not new
-        // Older than all other traces: the arrival time counts, not the start time.
-        long yesterday = (System.currentTimeMillis() - 86_400_000) * 1_000_000;
-        brew(tempo, "kettle", yesterday);
-        browser.see(".found", "kettle");
-        browser.click(".summary button", "Pause");
-        brew(tempo, "teapot", yesterday + 1);
-        browser.see(".summary", "1 new trace");
-        assertThat(browser.count(".found > li")).isEqualTo(1);
-        browser.click(".summary button", "Resume");
-        browser.see(".found > li:first-child", "teapot");
-    }
-
-    private static void brew(RunningTempo tempo, String service, long start) throws Exception {
-        Shop shop = new Shop(start);
-        shop.root(service, "Brew", start, 5).finish();
-        tempo.send(shop.request());
     }
 
     @Test

@@ -79,12 +79,10 @@ class FirstScreenTest {
     }
 
     @Test
-    void tracesThatAreStillArrivingAreShownOnRequest(Browser browser) {
+    void withMuchTrafficTheListLeavesOutTracesThatAreStillArriving(Browser browser) {
         open(browser, "Search", "");
         browser.see(".found > li:first-child", "Whole");
         assertThat(browser.count(".arriving")).isZero();
-        browser.click(".summary a", "still arriving");
-        browser.see(".found > li:first-child:has(.arriving)", "Fragment");
     }
 
     @Test
@@ -146,7 +144,7 @@ class FirstScreenTest {
     }
 
     private static void open(Browser browser, String page, String refused) {
-        browser.open(tempo.address("/ui/?p=live&since=5m"));
+        browser.open(tempo.address("/ui/?p=status&since=5m"));
         browser.run(
                 WATCH
                         + "window.refused = '%s'; Date.now = () => %d;"

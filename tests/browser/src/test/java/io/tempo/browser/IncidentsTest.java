@@ -118,14 +118,27 @@ class IncidentsTest {
         browser.click("nav a", "Incidents");
         browser.see(".all-incidents .incident.critical", "bank.example");
         browser.checkAccessibility();
-        browser.click(".all-incidents .incident.warning", "more calls per request");
+        browser.click(".all-incidents .incident.warning", "N+1 query: SELECT cents FROM prices");
         browser.see(".incident-page .chart", "Calls per request");
+        browser.see(".incident-page .release", "cart 2.5.0");
+        assertThat(browser.see(".incident-page header", "").getText())
+                .containsPattern("calls a request, [\\d.]+ ms → [\\d.]+ ms");
         browser.see(".own-traces .found", "cart");
         browser.click(".incident-page header a", "Service cart");
-        browser.see(".service-incidents .incident", "more calls per request");
+        browser.see(".service-incidents .incident", "N+1 query");
         browser.click("nav a", "Map");
         browser.see(".summary", "ongoing incident");
         browser.see(".alarm.warning", "!");
+    }
+
+    @Test
+    @FullSuite
+    void aServiceMarksTheOutageOfItsDependencyButNoUnrelatedRelease(Browser browser) {
+        browser.open(lastHour + "&p=service&service=orders");
+        browser.see(".service-incidents .incident", "bank.example");
+        browser.see(".chart .period", "");
+        browser.awaitIdle();
+        assertThat(browser.count(".release")).isZero();
     }
 
     @Test
@@ -202,8 +215,8 @@ class IncidentsTest {
 
         browser.click(".against option", "another version");
         browser.see(".selection option:checked", "2.4.4");
-        browser.see(
-                FIRST_FINDING, "FROM prices WHERE product_id = ? to postgresql cart-db/cart: 1 →");
+        browser.see(FIRST_FINDING + " .peer", "to postgresql cart-db/cart");
+        browser.see(FIRST_FINDING + " .amounts", "1 →");
         browser.click(FIRST_FINDING + " a", "Example");
         browser.see(".repeats", "FROM prices");
     }

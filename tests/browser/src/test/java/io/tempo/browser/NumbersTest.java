@@ -113,7 +113,7 @@ class NumbersTest {
         browser.drag(".durations svg", 0.3, 0.1, 0.8, 0.5);
         String selected = browser.see(".selected b", "requests").getText();
         browser.click(".selected a", "What changed");
-        browser.see(".sides p:first-child", " of " + selected.replace("requests", "traces"));
+        browser.see(".sides p:first-child", " of " + selected);
     }
 
     @ParameterizedTest

@@ -78,7 +78,7 @@ class PartsOfPagesTest {
         assertThat(browser.count(".found")).isZero();
 
         browser.run("release()");
-        browser.see(".summary", "Show traces still arriving");
+        browser.see(".summary", "the newest 50 traces");
         assertAskedOnce(browser, "/Search", "api/settled", "api/requests", "api/incidents");
     }
 

@@ -137,7 +137,7 @@ class RequestsTest {
         }
         open(browser, "changes&against=rest");
         browser.click(".selection button", "Slowest 5%");
-        browser.see(".sides p:first-child", "of 5 traces");
+        browser.see(".sides p:first-child", "of 5 requests");
     }
 
     @Test

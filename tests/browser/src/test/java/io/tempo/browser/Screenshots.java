@@ -33,7 +33,7 @@ class Screenshots {
             browser.open(tempo.address("/"));
             browser.see(".summary", "failed");
             browser.see(".release", "");
-            browser.see(".incidents", "more calls");
+            browser.see(".incidents", "N+1 query");
             save(browser, "search.png");
             browser.click(".incident", "The bank did not answer");
             browser.see(".open-incident .stack", "");

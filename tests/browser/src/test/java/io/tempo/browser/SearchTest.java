@@ -35,7 +35,6 @@ class SearchTest {
 
     @Test
     void showMoreAddsTheNextPageOfTwoWeeks(Browser browser, RunningTempo tempo) {
-        // ExploreTest adds older traces to the shared server.
         browser.open(tempo.address("/ui/?limit=15&since=14d&q=%7B%20name%20!=%20%22Brew%22%20%7D"));
         browser.see(".summary", "of 40 requests · the newest 15 traces");
         browser.click(".more button", "Show more");
@@ -86,7 +85,7 @@ class SearchTest {
         browser.see("#query", "");
         browser.press("/");
         browser.press("http.response.status_code=503", Keys.ENTER);
-        browser.see("#query", "span.http.response.status_code = 503");
+        browser.see(".translation", "span.http.response.status_code = 503");
         browser.see(".found .cause", "POST /v2/charges");
     }
 

@@ -176,6 +176,11 @@ final class Shop {
             return request;
         }
 
+        Made of(SpanKind kind) {
+            span.setKind(kind);
+            return this;
+        }
+
         Made with(KeyValue... attributes) {
             span.addAllAttributes(List.of(attributes));
             return this;

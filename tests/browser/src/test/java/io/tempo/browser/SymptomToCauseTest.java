@@ -140,7 +140,7 @@ class SymptomToCauseTest {
         browser.click("nav a", "Search");
         browser.see(".incident", "");
         browser.enter("#query", "http.route=/products/{id}");
-        browser.see("#query", "\"/products/{id}\"");
+        browser.see("#query", "http.route=/products/{id}");
         read("In *Changes*, choose *compared with the rest* and *Slowest 5%*.");
         browser.click("nav a", "Changes");
         browser.click(".against option", "the rest");
@@ -157,7 +157,7 @@ class SymptomToCauseTest {
                 the rest.
                 """);
         browser.click("nav a", "Search");
-        browser.see("#query", "\"/products/{id}\"");
+        browser.see(".translation", "\"/products/{id}\"");
         browser.see(".heat", "");
         browser.drag(".durations svg", 0.5, 0.05, 0.9, 0.3);
         browser.see(".selected .first", "stock_movements");

@@ -80,7 +80,7 @@ class TraceTest {
         browser.open(tempo.address("/ui/?order=longest"));
         browser.click(".found b", "POST /checkout");
         browser.click(".actions a", "Compare");
-        browser.see(".verdict", "because of stock-db SELECT id, amount FROM items");
+        browser.see(".causes", "stock-db SELECT id, amount FROM items");
         browser.see(".row.slower", "SELECT items");
         browser.see(".side.a", "typical of ");
         browser.type(".waterfall", Keys.HOME, Keys.ENTER);

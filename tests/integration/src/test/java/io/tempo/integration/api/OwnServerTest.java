@@ -38,6 +38,7 @@ final class OwnServerTest {
 
     private static final String SLOW = "a1".repeat(16);
     private static final String FIXED = "b2".repeat(16);
+    private static final String JOB = "e5".repeat(16);
     private static final String AUTHORS = "SELECT name FROM authors WHERE id = ?";
     private static final long MILLISECOND = 1_000_000;
 
@@ -63,6 +64,45 @@ final class OwnServerTest {
         send("d4".repeat(16), "GET /healthz", 45, 0);
         send(SLOW, "GET /books", 40, 20);
         send(FIXED, "GET /books", 30, 1);
+        sendJob();
+    }
+
+    /** The newest trace is a scheduled job, which calls a server of its own. */
+    private static void sendJob() throws Exception {
+        long start = (System.currentTimeMillis() - 20_000) * MILLISECOND;
+        ScopeSpans.Builder spans = ScopeSpans.newBuilder();
+        spans.getScopeBuilder().setName("io.opentelemetry.spring-scheduling-3.1");
+        spans.addSpans(
+                span(JOB, 1, start, 9)
+                        .setName("Reminder.run")
+                        .setKind(Span.SpanKind.SPAN_KIND_INTERNAL));
+        spans.addSpans(
+                span(JOB, 2, start, 5)
+                        .setName("POST /mail")
+                        .setKind(Span.SpanKind.SPAN_KIND_SERVER)
+                        .setParentSpanId(spanId(1)));
+        ResourceSpans.Builder resource = ResourceSpans.newBuilder().addScopeSpans(spans);
+        resource.getResourceBuilder().addAttributes(attribute("service.name", "reminders"));
+        assertThat(
+                        client.send(
+                                TracesData.newBuilder()
+                                        .addResourceSpans(resource)
+                                        .build()
+                                        .toByteArray()))
+                .isEqualTo(200);
+    }
+
+    @Test
+    void aJobIsMarkedOnlyOnRequestAndIsNotTheLastRequest() throws Exception {
+        String search = "/api/search?limit=1&q=%7B%7Dwith(details=true";
+        assertThat(client.json(search + ")").at("/traces/0/request").toString())
+                .doesNotContain("internal");
+        assertThat(
+                        client.json(search + ",jobs=true)")
+                                .at("/traces/0/request/scheduled")
+                                .asBoolean())
+                .isTrue();
+        assertThat(use("get-trace", "\"trace_id\": \"last\"").toString()).contains(FIXED);
     }
 
     @AfterAll

@@ -54,6 +54,10 @@ final class Differences {
             for (TimeChange.Measure measure : TimeChange.Measure.values()) {
                 TimeChange.of(pooled, measure)
                         .or(() -> belowOneParent(nodes, measure))
+                        .or(
+                                () ->
+                                        runs.filter(_ -> measure == TimeChange.Measure.SELF)
+                                                .flatMap(_ -> TimeChange.ofEveryCall(pooled)))
                         .ifPresent(found::add);
             }
             tested.add(pooled);

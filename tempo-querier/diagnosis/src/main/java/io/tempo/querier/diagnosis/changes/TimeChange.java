@@ -58,6 +58,9 @@ final class TimeChange {
 
     private static final int MIN_SLOW_CALLS = 3;
 
+    /** A process that has just started is slower by less than this, after its first request. */
+    private static final double WARM_UP_MILLIS = 100;
+
     private final OperationNodes nodes;
     private final Measure measure;
     private final boolean needsProof;
@@ -102,6 +105,35 @@ final class TimeChange {
         return find(operation, Measure.SELF, false);
     }
 
+    /**
+     * Returns a slowdown between two runs if every call of the later one is far slower than was
+     * usual. One cold call in a small baseline hides this from the tests of significance.
+     */
+    static Optional<Difference> ofEveryCall(OperationNodes operation) {
+        OperationNodes nodes = operation.where(node -> node.isOnBothSides(MIN_SLOW_CALLS));
+        if (nodes.nodes().isEmpty()) {
+            return Optional.empty();
+        }
+        TimeChange change = new TimeChange(nodes, Measure.SELF, false);
+        List<Times> slower = change.times.stream().filter(TimeChange::areAllSlow).toList();
+        if (slower.size() < change.times.size()) {
+            return ofEveryCall(
+                    nodes.where(node -> slower.stream().anyMatch(own -> own.node == node)));
+        }
+        double after = change.medianNow();
+        return change.difference(
+                after,
+                1,
+                ReportNumbers.gap(change.before, after),
+                "",
+                nodes.nodes().getFirst().visits(CURRENT));
+    }
+
+    private static boolean areAllSlow(Times times) {
+        return Doubles.min(times.current)
+                > Math.max(SLOW_FACTOR * times.usual, times.usual + WARM_UP_MILLIS);
+    }
+
     private static Optional<Difference> find(
             OperationNodes operation, Measure measure, boolean needsProof) {
         Predicate<CallNode> hasTime =
@@ -120,9 +152,13 @@ final class TimeChange {
         return change.ofMedian().or(change::ofSlowCalls);
     }
 
-    private Optional<Difference> ofMedian() {
+    private double medianNow() {
         double[] shifts = times.stream().flatMapToDouble(TimeChange::shifts).toArray();
-        double after = Math.max(0, before + ReportNumbers.median(shifts));
+        return Math.max(0, before + ReportNumbers.median(shifts));
+    }
+
+    private Optional<Difference> ofMedian() {
+        double after = medianNow();
         if (!ReportNumbers.differ(before, after, MIN_FACTOR) && !isLargeShareOfRequest(after)) {
             return Optional.empty();
         }

@@ -1,0 +1,205 @@
+package io.tempo.querier.diagnosis;
+
+import static io.tempo.querier.diagnosis.SpanSource.Call.client;
+import static io.tempo.querier.diagnosis.SpanSource.Call.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.diagnosis.changes.ChangeReport;
+import io.tempo.querier.diagnosis.changes.Changes;
+import io.tempo.querier.diagnosis.map.ServiceMap;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.IntFunction;
+
+/** A developer restarts an application, and sends each of its runs a few requests. */
+class TwoRunsTest {
+
+    private static final long BEFORE = 1000;
+    private static final long NOW = 2000;
+    private static final String NAMES = "select name from customers where id = ?";
+    private static final Call PAGE = server("web", 5);
+
+    /** Spreads the requests of each run over a minute. */
+    private static SpanSource runs(List<Call> before, List<Call> now) {
+        SpanSource source = new SpanSource();
+        for (int i = 0; i < before.size(); i++) {
+            source.add(BEFORE + 10L * i, 1, before.get(i));
+        }
+        for (int i = 0; i < now.size(); i++) {
+            source.add(NOW + 10L * i, 1, now.get(i));
+        }
+        return source;
+    }
+
+    private static ChangeReport changes(SpanSource source, boolean ofRuns) throws Exception {
+        DiagnosisFilter now = DiagnosisFilter.of("", NOW, NOW + 99);
+        DiagnosisFilter before = DiagnosisFilter.of("", BEFORE, BEFORE + 99);
+        return source.ask(
+                session ->
+                        (ofRuns
+                                        ? Changes.betweenRuns(session, now, before)
+                                        : Changes.between(session, now, before))
+                                .quickReport());
+    }
+
+    private static List<String> findings(List<Call> before, List<Call> now) throws Exception {
+        return changes(runs(before, now), true).findings().stream()
+                .map(ChangeReport.Finding::text)
+                .toList();
+    }
+
+    private static List<Call> thrice(Call request) {
+        return Collections.nCopies(3, request);
+    }
+
+    private static String database(int number) {
+        return new UUID(number, number).toString();
+    }
+
+    private static Call query(String service, String database) {
+        return client(service, 1)
+                .with("db.system", "h2")
+                .with("db.name", database)
+                .with("db.statement", NAMES);
+    }
+
+    private static Call page(int queries, String database) {
+        return server(
+                "web",
+                5,
+                Collections.nCopies(queries, query("web", database)).toArray(Call[]::new));
+    }
+
+    private static Call page(int queries) {
+        return page(queries, "shop");
+    }
+
+    private static List<String> databasesOf(SpanSource source) throws Exception {
+        return source.map(DiagnosisFilter.of("", BEFORE, NOW + 99)).nodes().stream()
+                .filter(node -> node.kind().equals("database"))
+                .map(ServiceMap.Node::name)
+                .toList();
+    }
+
+    @Test
+    void aConstantChangeOfCallsIsAFindingOnlyBetweenRuns() throws Exception {
+        assertThat(findings(thrice(page(1, database(1))), thrice(page(26, database(2)))))
+                .containsExactly("web " + NAMES + " to h2database <id>: 1 → 26 calls, +25 ms");
+        assertThat(findings(thrice(page(1)), List.of(page(6), page(26), page(12)))).hasSize(1);
+        assertThat(changes(runs(thrice(page(1)), thrice(page(26))), false).findings()).isEmpty();
+    }
+
+    @Test
+    void aColdCacheVaryingDataAndEarlyExitsAreNotAConstantChange() throws Exception {
+        assertThat(findings(thrice(page(0)), List.of(page(9), page(0), page(0)))).isEmpty();
+        assertThat(findings(List.of(page(2), page(3), page(4)), List.of(page(5), page(7), page(9))))
+                .isEmpty();
+        assertThat(findings(thrice(page(2)), thrice(page(0).with("http.status_code", "401"))))
+                .isEmpty();
+        assertThat(findings(List.of(page(1)), List.of(page(4)))).isEmpty();
+    }
+
+    @Test
+    void oneNewErrorIsAFindingEvenBesideAnOldOne() throws Exception {
+        Call old = PAGE.failing("disk full");
+        Call broken = PAGE.failing("coupon is null");
+        SpanSource source = runs(List.of(PAGE, PAGE, old), List.of(PAGE, broken, old));
+        assertThat(changes(source, true).findings())
+                .map(one -> one.text() + " | " + one.message())
+                .containsExactly("web serve: new error in 1 of 3 requests | coupon is null");
+        assertThat(changes(source, false).findings()).isEmpty();
+    }
+
+    @Test
+    void aKnownErrorARefusalAndACancellationAreNotNewErrors() throws Exception {
+        List<Call> before = List.of(PAGE, PAGE, PAGE, PAGE.named("other").failing("no order 17"));
+        for (Call request :
+                List.of(
+                        PAGE.failing("no order 52"),
+                        PAGE.with("http.status_code", "404"),
+                        PAGE.failing("gone").with("http.status_code", "499"),
+                        client("web", 1).failing("the pool cannot connect"))) {
+            assertThat(findings(before, List.of(PAGE, PAGE, request))).isEmpty();
+        }
+    }
+
+    @Test
+    void aRareErrorAmongManyRequestsIsNoFinding() throws Exception {
+        SpanSource source =
+                new SpanSource()
+                        .add(BEFORE, 5001, PAGE)
+                        .add(NOW, 5001, PAGE)
+                        .add(NOW, 1, PAGE.failing("reset by peer"));
+        assertThat(changes(source, true).findings()).isEmpty();
+    }
+
+    @Test
+    void aSlowCallIsFoundDespiteAColdStartButAWarmUpIsNot() throws Exception {
+        IntFunction<Call> taking = millis -> server("web", millis);
+        List<Call> before = List.of(taking.apply(900), PAGE, PAGE, PAGE);
+        assertThat(findings(before, thrice(taking.apply(805))))
+                .containsExactly("web serve: 5 ms → 805 ms");
+        assertThat(findings(before, List.of(taking.apply(2500), taking.apply(200), PAGE)))
+                .isEmpty();
+        assertThat(findings(before, thrice(taking.apply(60)))).isEmpty();
+    }
+
+    @Test
+    void aRestartAloneIsNoFindingAndItsStatementsAreNotRequests() throws Exception {
+        SpanSource source =
+                runs(thrice(page(1, database(1))), List.of())
+                        .add(BEFORE + 30, 52, query("web", database(2)))
+                        .add(NOW, 90, page(1, database(2)));
+        ChangeReport report = changes(source, true);
+        assertThat(report.findings()).isEmpty();
+        assertThat(report.baseline().sample().total()).isEqualTo(3);
+        assertThat(report.baseline().medianMs()).isBetween(5.9, 6.1);
+        assertThat(databasesOf(source)).containsExactly("h2database <id>");
+    }
+
+    @Test
+    void eachServiceKeepsItsOwnRestartedDatabase() throws Exception {
+        SpanSource source =
+                runs(
+                        List.of(
+                                page(1, database(1)),
+                                server("stock", 5, query("stock", database(2)))),
+                        List.of(
+                                page(1, database(3)),
+                                server("stock", 5, query("stock", database(4)))));
+        assertThat(databasesOf(source))
+                .containsExactly("h2database <id> of stock", "h2database <id> of web");
+    }
+
+    @Test
+    void databasesOfTenantsOfOneRequestOrOfOtherNamesStayApart() throws Exception {
+        Call first = page(1, database(1));
+        Call second = page(1, database(2));
+        Call both = server("web", 5, query("web", database(1)), query("web", database(2)));
+        IntFunction<Call> onHost =
+                host ->
+                        server(
+                                "web",
+                                5,
+                                query("web", "shop")
+                                        .with("server.address", database(host) + ".example"));
+        for (SpanSource source :
+                List.of(
+                        runs(List.of(first, second), List.of(first, second)),
+                        runs(List.of(both), List.of(both)),
+                        runs(
+                                List.of(page(1, "live_" + database(1))),
+                                List.of(page(1, "test_" + database(2)))),
+                        runs(List.of(onHost.apply(1)), List.of(onHost.apply(2))))) {
+            assertThat(databasesOf(source)).hasSize(2).noneMatch(name -> name.contains("<id>"));
+            assertThat(changes(source, true).tree())
+                    .noneMatch(node -> node.peer().contains("<id>"));
+        }
+    }
+}

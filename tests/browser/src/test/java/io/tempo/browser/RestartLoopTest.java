@@ -1,0 +1,194 @@
+package io.tempo.browser;
+
+import static io.tempo.browser.Shop.number;
+import static io.tempo.browser.Shop.text;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
+import io.opentelemetry.proto.trace.v1.ResourceSpans;
+import io.opentelemetry.proto.trace.v1.Span.SpanKind;
+import io.tempo.core.testing.FullSuite;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.openqa.selenium.Keys;
+
+import java.nio.file.Path;
+import java.util.UUID;
+
+/** A developer restarts an application that has an embedded database and a scheduled job. */
+@ExtendWith(ShopInBrowser.class)
+@FullSuite
+class RestartLoopTest {
+
+    private static final String NAMES = "select name from customers where id = ?";
+
+    private final long nowMillis = System.currentTimeMillis();
+    private RunningTempo tempo;
+    private int traces;
+
+    @BeforeEach
+    void start(@TempDir Path data) throws Exception {
+        tempo = new RunningTempo(data);
+    }
+
+    @AfterEach
+    void stop(Browser browser) {
+        browser.open("about:blank");
+        tempo.close();
+    }
+
+    @Test
+    void theSearchBoxKeepsItsTextAndAnotherWordNarrows(Browser browser) throws Exception {
+        run(1, 300, false);
+        browser.open(tempo.address("/ui/"));
+        browser.enter("#query", "checkout");
+        browser.see(".translation", "{ words(\"checkout\") }");
+        browser.see(".summary", "3 traces");
+        browser.press(" globex", Keys.ENTER);
+        browser.see(".summary", "1 trace");
+        browser.enter(".builder input", "orders");
+        browser.see("#query", "checkout globex service=orders");
+        browser.click("nav a", "Errors");
+        browser.reload();
+        browser.click("nav a", "Search");
+        browser.see("#query", "checkout globex service=orders");
+        browser.click(".builder .chip [aria-label$=Service]", "×");
+        browser.see(".translation", "{ words(\"checkout globex\") }");
+        assertThat(browser.see("#query", "").getText()).isEqualTo("checkout globex");
+
+        browser.enter("#query", "{ kind = server } globex");
+        browser.see(".translation", "{ kind = server && words(\"globex\") }");
+        browser.see(".summary", "1 trace");
+    }
+
+    @Test
+    void theListKeepsItsRequestsAcrossARestartAndFoldsTheJob(Browser browser) throws Exception {
+        run(1, 300, false);
+        browser.open(tempo.address("/ui/?p=live"));
+        browser.see(".found .runs", "job · 8 runs");
+        browser.point(".found");
+        run(2, 100, true);
+        browser.see(".summary .held", "");
+        assertThat(browser.count(".found > li")).isEqualTo(10);
+        browser.point(".brand");
+        browser.see(".results > button", "104 traces of work in the background and 14 more runs");
+        browser.see(".found > li:has(.runs) .cause", "no column expired");
+        assertThat(browser.count(".found > li")).isEqualTo(20);
+
+        browser.click(".summary button", "Pause");
+        for (int i = 0; i < 8; i++) {
+            Shop shop = new Shop(++traces);
+            shop.root("orders", "GET /burst", System.currentTimeMillis() * 1_000_000, 5).finish();
+            send(shop, 2);
+        }
+        // The page's own timer would fire before this one, which is set later and is longer.
+        double[] requests =
+                browser.measure(
+                        """
+                        const count = () => requests.texts.filter(one => /cursor|Search/.test(one)).length;
+                        const before = count();
+                        setTimeout(() => arguments[0]([count() - before]), 2500);
+                        """);
+        assertThat(requests).containsExactly(0);
+        assertThat(browser.count(".found > li")).isEqualTo(20);
+        browser.click(".summary button", "Resume");
+        browser.see(".found > li:nth-child(8)", "GET /burst");
+    }
+
+    @Test
+    void changesFindsWhatTheLastEditBrokeAndNothingInARestart(Browser browser) throws Exception {
+        run(1, 500, false);
+        run(2, 300, false);
+        browser.open(tempo.address("/ui/?p=changes"));
+        browser.see(".against option:checked", "the previous run");
+        browser.see(".unchanged", "");
+
+        run(3, 100, true);
+        browser.reload();
+        browser.see(".findings li:has(code.statement)", "1 → 26 calls");
+        browser.see(".findings li", "ms → 805 ms");
+        assertThat(browser.see(".findings li", "coupon is null").getText())
+                .contains("new error in 1 of 3 requests");
+        browser.see(".findings li", "no column expired");
+        assertThat(browser.count(".findings li")).isEqualTo(4);
+        browser.see(".sides p:last-child", "0% failed of 17 requests");
+        browser.checkAccessibility();
+    }
+
+    @Test
+    void resultsOfOverOneMessageAreAllListed(Browser browser) throws Exception {
+        for (int i = 0; i < 20; i++) {
+            Shop shop = new Shop(++traces);
+            Shop.Made root = shop.root("agent", "chat", (nowMillis - 60_000) * 1_000_000, 5);
+            root.with(text("prompt", "-".repeat(100_000) + " a refund please")).finish();
+            send(shop, 1);
+        }
+        browser.open(tempo.address("/ui/?q=refund"));
+        browser.see(".summary", "20 traces");
+        browser.see(".matches code", "- a refund please");
+        // A column has its whole value.
+        browser.enter("#query", "{ } | select(span.prompt)");
+        browser.see(".columns", "prompt");
+        browser.awaitIdle();
+        assertThat(browser.count(".found > li")).isEqualTo(20);
+    }
+
+    /** Sends the start-up of a process, eight runs of its job, and three requests to each route. */
+    private void run(int pid, int secondsAgo, boolean isBroken) throws Exception {
+        Shop shop = new Shop(++traces);
+        long start = (nowMillis - 1000L * secondsAgo) * 1_000_000;
+        long second = 1_000_000_000;
+        for (int i = 0; i < 52; i++) {
+            query(shop.root("orders", "INSERT", start + i, 1), "insert into orders values (?)", pid)
+                    .finish();
+        }
+        for (int i = 0; i < 8; i++) {
+            Shop.Made job =
+                    shop.root("orders", "ExpiryJob.expire", start + (10 + 10 * i) * second, 2)
+                            .of(SpanKind.SPAN_KIND_INTERNAL);
+            if (isBroken && i % 2 == 1) {
+                job.fail("no column expired", null);
+            }
+            job.finish();
+        }
+        for (int i = 0; i < 3; i++) {
+            long at = start + (12 + i) * second;
+            int queries = isBroken ? 26 : 1;
+            Shop.Made list = shop.root("orders", "GET /orders", at, 5 + 2 * queries);
+            for (int n = 0; n < queries; n++) {
+                query(list.call("orders", "SELECT", 2 * n, 2), NAMES, pid);
+            }
+            list.finish();
+            shop.root("orders", "GET /price", at, isBroken ? 805 : i == 0 ? 900 : 5).finish();
+            Shop.Made checkout =
+                    shop.root("orders", "POST /checkout", at, 9)
+                            .with(text("tenant", i == 0 ? "globex" : "acme"));
+            if (isBroken && i == 2) {
+                checkout.fail("coupon is null", null);
+            }
+            checkout.finish();
+        }
+        send(shop, pid);
+    }
+
+    private static Shop.Made query(Shop.Made span, String statement, int pid) {
+        return span.of(SpanKind.SPAN_KIND_CLIENT)
+                .with(
+                        text("db.system", "h2"),
+                        text("db.name", new UUID(pid, pid).toString()),
+                        text("db.statement", statement));
+    }
+
+    private void send(Shop shop, int pid) throws Exception {
+        ExportTraceServiceRequest.Builder request = shop.request().toBuilder();
+        for (ResourceSpans.Builder spans : request.getResourceSpansBuilderList()) {
+            spans.getResourceBuilder().addAttributes(number("process.pid", pid));
+        }
+        tempo.send(request.build());
+    }
+}
