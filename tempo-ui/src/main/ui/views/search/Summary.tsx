@@ -36,7 +36,7 @@ export function Summary({ traces, more, counts: { density, totals: own }, view }
         {totals && totals.requests > 0 && (
           <>
             <RequestTotals totals={totals} view={view} />
-            {jobs > 0 && ` (${count(jobs, 'run')} of jobs)`}
+            {jobs > 0 && `, including ${count(jobs, 'run')} of jobs`}
             {' · '}
           </>
         )}

@@ -4,7 +4,7 @@ import { askJson } from '../../api/client';
 import type { FoundTrace, SearchAnswer } from '../../api/search';
 import { stagesOf } from '../../query/stages';
 import { pause, pauseUntilIdle } from '../../state/clock';
-import { isArriving } from './Results';
+import { isArriving, startMillis } from './Results';
 import type { SearchState } from './useSearch';
 
 const EVERY_MILLIS = 2000;
@@ -13,7 +13,7 @@ const BUSY_EVERY_MILLIS = 5000;
 const HELD_EVERY_MILLIS = 300;
 /** The server may miss traces for an older cursor. */
 export const CURSOR_LASTS_MILLIS = 10_000;
-/** The first look for new traces goes back so far. */
+/** The first look for new traces covers so many seconds before and after now. */
 const RECENT_SECONDS = 60;
 const PROBED = 20;
 /** In a window without the focus, as beside a terminal, a pointer that has rested for longer points at nothing. */
@@ -56,13 +56,16 @@ export function useFollowing(
     const control = new AbortController();
     const { signal } = control;
     let cursor: string | undefined;
+    // The starts of traces from a clock that is ahead. The range reaches them only later.
+    let ahead: number[] = [];
     let probedAt = Math.min(Date.now(), state.answer.traces?.[0]?.askedAt ?? Infinity);
 
     const hasNews = async ({ answer: { traces = [] }, query = '' }: SearchState) => {
       const now = Date.now();
       const isLate = now - probedAt > CURSOR_LASTS_MILLIS;
       const second = Math.floor(now / 1000);
-      const since = cursor && !isLate ? { cursor } : { cursor: 0, start: second - RECENT_SECONDS, end: second + 1 };
+      const since =
+        cursor && !isLate ? { cursor } : { cursor: 0, start: second - RECENT_SECONDS, end: second + RECENT_SECONDS };
       const found = await askJson<SearchAnswer & { cursor: string }>(
         'api/search',
         { q: stagesOf(query).spans || '{ }', limit: PROBED, ...since },
@@ -70,7 +73,17 @@ export function useFollowing(
       );
       [cursor, probedAt] = [found.cursor, now];
       const listed = new Set(traces.map(sizeOf));
-      return isLate || traces.some(isArriving) || (found.traces ?? []).some((trace) => !listed.has(sizeOf(trace)));
+      const isReached = ahead.some((start) => start <= now);
+      ahead = [...ahead, ...(found.traces ?? []).map(startMillis)]
+        .filter((start) => start > now)
+        .sort((a, b) => a - b)
+        .slice(0, PROBED);
+      return (
+        isLate ||
+        isReached ||
+        traces.some(isArriving) ||
+        (found.traces ?? []).some((trace) => !listed.has(sizeOf(trace)))
+      );
     };
 
     void (async () => {

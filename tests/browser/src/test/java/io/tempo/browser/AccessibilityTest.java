@@ -21,7 +21,7 @@ class AccessibilityTest {
         "?p=explore, .groups tbody",
         "?p=changes&against=rest, .call-tree",
         "?p=map, .calls",
-        "?p=live, .found",
+        "?p=live&q=checkout, .found",
         "?p=status, .state ~ .config pre"
     })
     void pageIsAccessible(String view, String awaited, Browser browser, RunningTempo tempo) {

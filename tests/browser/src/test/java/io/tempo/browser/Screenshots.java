@@ -68,7 +68,7 @@ class Screenshots {
             browser.click(".found .cause", "INSERT INTO order_lines");
             browser.theme("dark");
             browser.see(".details", "Span");
-            browser.see(".row.match", "INSERT order_lines");
+            browser.see(".row.match", "INSERT INTO order_lines");
             browser.see(".row .about", "qty=0");
             save(browser, "trace.png");
         }

@@ -81,7 +81,7 @@ class TraceTest {
         browser.click(".found b", "POST /checkout");
         browser.click(".actions a", "Compare");
         browser.see(".causes", "stock-db SELECT id, amount FROM items");
-        browser.see(".row.slower", "SELECT items");
+        browser.see(".row.slower", "FROM items");
         browser.see(".side.a", "typical of ");
         browser.type(".waterfall", Keys.HOME, Keys.ENTER);
         browser.see(".both", "http.request.method");
