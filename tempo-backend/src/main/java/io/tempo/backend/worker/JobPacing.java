@@ -41,7 +41,15 @@ final class JobPacing {
         this.resources = resources;
         this.threads = threads;
         this.pause = pause;
-        this.priority = new LowPriority(this::othersLoad, resources.hasQueries(), pause);
+        this.priority = new LowPriority(this::othersLoad, this::delaysQueries, pause);
+    }
+
+    /**
+     * A job that has one of two processors keeps the load of all others at about a half. So it must
+     * not wait for a high load before it yields the last free processor to a query.
+     */
+    private boolean delaysQueries() {
+        return resources.hasQueries().getAsBoolean() && freeProcessors() <= 1;
     }
 
     private double othersLoad() {

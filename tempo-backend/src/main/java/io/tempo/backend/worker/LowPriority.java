@@ -12,7 +12,7 @@ import java.util.function.Predicate;
  */
 final class LowPriority {
 
-    /** The share of the processors from which a job yields to other work. */
+    /** The share of the processors from which a job yields to a burst of other work. */
     private static final double BUSY = 0.6;
 
     /** The length of a pause, and the interval between two looks at the load. */
@@ -27,7 +27,7 @@ final class LowPriority {
     private static final long BURST_NANOS = Duration.ofSeconds(5).toNanos();
 
     private final DoubleSupplier others;
-    private final BooleanSupplier hasQueries;
+    private final BooleanSupplier delaysQueries;
     private final Predicate<Duration> pause;
     private long creditNanos = MAX_CREDIT_NANOS;
     private long burstNanos = BURST_NANOS;
@@ -36,11 +36,11 @@ final class LowPriority {
      * Creates the priority of a worker that has been idle.
      *
      * @param others as {@link OthersLoad}
-     * @param hasQueries whether a query runs in this process
+     * @param delaysQueries whether a query runs in this process, and could use the job's processor
      * @param pause waits; true if the worker is stopping
      */
-    LowPriority(DoubleSupplier others, BooleanSupplier hasQueries, Predicate<Duration> pause) {
-        this.hasQueries = hasQueries;
+    LowPriority(DoubleSupplier others, BooleanSupplier delaysQueries, Predicate<Duration> pause) {
+        this.delaysQueries = delaysQueries;
         this.others = others;
         this.pause = pause;
     }
@@ -58,8 +58,7 @@ final class LowPriority {
             @Override
             public void run() {
                 while (Math.min(creditNanos, jobNanos) > 0
-                        && others.getAsDouble() > BUSY
-                        && (burstNanos > 0 || hasQueries.getAsBoolean())
+                        && (delaysQueries.getAsBoolean() || (burstNanos > 0 && others.getAsDouble() > BUSY))
                         && !pause.test(STEP)) {
                     burstNanos -= STEP.toNanos();
                     creditNanos -= STEP.toNanos();

@@ -6,6 +6,7 @@ import io.tempo.core.memory.MemoryAccount;
 
 import org.junit.jupiter.api.Test;
 
+import java.time.Duration;
 import java.util.List;
 
 class JobPacingTest {
@@ -14,6 +15,7 @@ class JobPacingTest {
 
     private final MemoryAccount memory = new MemoryAccount(16 * JOB_BYTES);
     private double load;
+    private boolean hasQueries;
     private long spareBytes = Long.MAX_VALUE;
     private int pauses;
     private Runnable afterTenPauses = () -> load = 0;
@@ -21,7 +23,7 @@ class JobPacingTest {
     private JobPacing pacing(int processors) {
         return new JobPacing(
                 new WorkerResources(
-                        memory, JOB_BYTES, 16, processors, _ -> load, () -> true, () -> spareBytes),
+                        memory, JOB_BYTES, 16, processors, _ -> load, () -> hasQueries, () -> spareBytes),
                 List.of(),
                 _ -> {
                     if (++pauses == 10) {
@@ -59,6 +61,40 @@ class JobPacingTest {
         assertThat(pauses).isZero();
         pacing.begin(0, false).run();
         assertThat(pauses).isEqualTo(10);
+    }
+
+    @Test
+    void theOnlyJobYieldsTheLastFreeProcessorToAQuery() {
+        hasQueries = true;
+        load = 0.5;
+        pacing(16).begin(1 << 30, false).run();
+        assertThat(pauses).isZero();
+        afterTenPauses = () -> hasQueries = false;
+        pacing(2).begin(1 << 30, false).run();
+        assertThat(pauses).isEqualTo(10);
+    }
+
+    @Test
+    void jobsKeepUpUnderQueriesThatNeverEnd() {
+        hasQueries = true;
+        load = 0.5;
+        afterTenPauses = () -> {};
+        JobPacing pacing = pacing(2);
+        Duration interval = Duration.ofMinutes(10);
+        Duration work = Duration.ofMinutes(9);
+        Duration late = Duration.ZERO;
+        for (int job = 0; job < Duration.ofDays(1).dividedBy(interval); job++) {
+            pauses = 0;
+            try (JobPacing.Pace pace = pacing.begin(1L << 40, false)) {
+                pace.run();
+            }
+            late = late.plus(work).plus(LowPriority.STEP.multipliedBy(pauses)).minus(interval);
+            assertThat(late).isLessThanOrEqualTo(Duration.ofMinutes(2));
+            if (late.isNegative()) {
+                pacing.wasIdle(late.negated());
+                late = Duration.ZERO;
+            }
+        }
     }
 
     @Test

@@ -29,10 +29,12 @@ class LowPriorityTest {
     }
 
     @Test
-    void aJobPausesOnlyWhileOthersAreBusyAndALargerOneLonger() {
+    void aJobPausesOnlyWhileOthersNeedItsProcessorAndALargerOneLonger() {
         assertThat(pauseOfJob(0)).hasSeconds(1);
         assertThat(pauseOfJob(40 << 20)).hasSeconds(11);
         load = 0.3;
+        assertThat(pauseOfJob(0)).hasSeconds(1);
+        hasQueries = false;
         assertThat(pauseOfJob(HUGE)).isZero();
     }
 
