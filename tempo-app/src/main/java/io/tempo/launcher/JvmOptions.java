@@ -71,10 +71,15 @@ record JvmOptions(List<String> given, List<String> inherited) {
 
     private static final Runtime.Version FIRST_WITH_SAFE_BASE64 = Runtime.Version.parse("25.0.5.1");
 
-    /** Only a first value, which G1 adapts. Java 27 deprecates the option (JDK-8227106). */
-    private static final String FIRST_MARKING = "-XX:InitiatingHeapOccupancyPercent=70";
+    /**
+     * The occupancy at which G1 starts to mark. Large columns make its adaptive threshold fall to
+     * zero, so that it marks without pause. Java 27 deprecates the first option (JDK-8227106), and
+     * gets neither, since the default of 45% is too low for a heap that is kept this full.
+     */
+    private static final List<String> FIXED_MARKING =
+            List.of("-XX:InitiatingHeapOccupancyPercent=70", "-XX:-G1UseAdaptiveIHOP");
 
-    private static final int FIRST_MARKING_DEPRECATED = 27;
+    private static final int FIXED_MARKING_DEPRECATED = 27;
 
     /**
      * G1 takes memory from the system as the live data grows, and returns it when the server is idle.
@@ -84,7 +89,6 @@ record JvmOptions(List<String> given, List<String> inherited) {
             List.of(
                     "-XX:+UseG1GC",
                     "-XX:GCTimeRatio=9",
-                    FIRST_MARKING,
                     "-XX:MaxTenuringThreshold=1",
                     "-XX:G1PeriodicGCInterval=60000");
 
@@ -201,9 +205,9 @@ record JvmOptions(List<String> given, List<String> inherited) {
             options.add("-Xmx" + heap + "m");
         }
         if (isServer(arguments) && heap > SMALL_HEAP_MEGABYTES && !has(COLLECTOR)) {
-            options.addAll(GROWING_HEAP.stream().filter(option -> !has(option.replaceAll("=.*", "=.*"))).toList());
-            if (java >= FIRST_MARKING_DEPRECATED) {
-                options.remove(FIRST_MARKING);
+            options.addAll(GROWING_HEAP.stream().filter(option -> !has(kindOf(option))).toList());
+            if (java < FIXED_MARKING_DEPRECATED) {
+                options.addAll(FIXED_MARKING.stream().filter(option -> !has(kindOf(option))).toList());
             }
             options.addAll(freeRatios());
             if (!has("-Xmn.*|-XX:.*New(Size|Ratio).*")) {
@@ -235,6 +239,11 @@ record JvmOptions(List<String> given, List<String> inherited) {
         options.add(SAFE_BASE64);
         options.addAll(given);
         return options;
+    }
+
+    /** A pattern for an option with any value or sign. */
+    private static String kindOf(String option) {
+        return option.replaceAll("=.*", "=.*").replace(":-", ":.");
     }
 
     /** The JVM refuses a minimum above the maximum, so a user's minimum keeps the JVM's maximum. */

@@ -44,9 +44,15 @@ final class JvmOptionsTest {
 
     @Test
     void aNewerJavaGetsNoOptionThatItDeprecates() {
-        String option = "-XX:InitiatingHeapOccupancyPercent=70";
-        assertThat(given("-Xmx2g").withDefaults(SERVER, 26)).contains(option);
-        assertThat(given("-Xmx2g").withDefaults(SERVER, 27)).doesNotContain(option);
+        String[] options = {"-XX:InitiatingHeapOccupancyPercent=70", "-XX:-G1UseAdaptiveIHOP"};
+        assertThat(given("-Xmx2g").withDefaults(SERVER, 26)).contains(options);
+        assertThat(given("-Xmx2g").withDefaults(SERVER, 27)).doesNotContain(options);
+    }
+
+    @Test
+    void theUserCanLetG1AdaptItsMarking() {
+        assertThat(given("-Xmx2g", "-XX:+G1UseAdaptiveIHOP").withDefaults(SERVER, 25))
+                .doesNotContain("-XX:-G1UseAdaptiveIHOP");
     }
 
     @Test
