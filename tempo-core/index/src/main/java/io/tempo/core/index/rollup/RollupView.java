@@ -75,10 +75,14 @@ enum RollupView {
 
     final List<FieldExpression> conditions;
 
+    /** The {@link #bit} of the weight, which queries test for every cell. */
+    final int weightBit;
+
     RollupView(Intrinsic measure, List<Dimension> dimensions, String... conditions) {
         this.measure = measure;
         this.dimensions = Stream.concat(dimensions.stream(), Stream.of(Dimension.WEIGHT)).toList();
         this.conditions = Stream.of(conditions).map(Dimension::condition).toList();
+        this.weightBit = bit(Dimension.WEIGHT);
     }
 
     /** The number of sets of groups that are stored apart. */

@@ -76,7 +76,7 @@ record ViewQuery(
     }
 
     boolean isWeighted() {
-        return (dimensions & view.bit(Dimension.WEIGHT)) != 0;
+        return (dimensions & view.weightBit) != 0;
     }
 
     boolean hasExemplars() {
@@ -116,7 +116,7 @@ record ViewQuery(
                     || !function.argument().map(this::isMeasure).orElse(true)) {
                 return Optional.empty();
             }
-            dimensions = aggregation.isWeighted() ? view.bit(Dimension.WEIGHT) : 0;
+            dimensions = aggregation.isWeighted() ? view.weightBit : 0;
             addStages(aggregation.pipeline().stages());
             List<Field> by = function.by().stream().map(this::field).toList();
             return covered && unmet.isEmpty()
