@@ -58,7 +58,8 @@ final class LowPriority {
             @Override
             public void run() {
                 while (Math.min(creditNanos, jobNanos) > 0
-                        && (delaysQueries.getAsBoolean() || (burstNanos > 0 && others.getAsDouble() > BUSY))
+                        && (delaysQueries.getAsBoolean()
+                                || (burstNanos > 0 && others.getAsDouble() > BUSY))
                         && !pause.test(STEP)) {
                     burstNanos -= STEP.toNanos();
                     creditNanos -= STEP.toNanos();

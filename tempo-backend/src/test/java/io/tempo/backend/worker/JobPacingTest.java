@@ -23,7 +23,13 @@ class JobPacingTest {
     private JobPacing pacing(int processors) {
         return new JobPacing(
                 new WorkerResources(
-                        memory, JOB_BYTES, 16, processors, _ -> load, () -> hasQueries, () -> spareBytes),
+                        memory,
+                        JOB_BYTES,
+                        16,
+                        processors,
+                        _ -> load,
+                        () -> hasQueries,
+                        () -> spareBytes),
                 List.of(),
                 _ -> {
                     if (++pauses == 10) {

@@ -5,6 +5,8 @@ import com.google.common.collect.Maps;
 import com.google.common.collect.Multiset;
 import com.google.protobuf.CodedInputStream;
 
+import io.tempo.core.cause.Outcome;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
@@ -111,6 +113,24 @@ public final class CountTable {
                         tally(stratum).add(tally, other.spec, spec);
                     }
                 });
+    }
+
+    /**
+     * Returns a copy whose groups with errors come from another table with the same {@link
+     * CountSpec}.
+     */
+    public CountTable withErrorsOf(CountTable other) {
+        CountTable both = new CountTable(spec);
+        for (boolean withErrors : new boolean[] {true, false}) {
+            (withErrors ? other : this)
+                    .tallies.forEach(
+                            (stratum, tally) -> {
+                                if (withErrors == (stratum.outcome() != Outcome.NO_ERRORS)) {
+                                    both.tally(stratum).add(tally, spec, spec);
+                                }
+                            });
+        }
+        return both;
     }
 
     /**

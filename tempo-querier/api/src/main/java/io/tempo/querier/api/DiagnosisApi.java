@@ -37,7 +37,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 
 /**
  * Serves the routes of the diagnosis: {@code /api/requests}, {@code /api/incidents}, {@code
@@ -52,20 +51,23 @@ final class DiagnosisApi {
 
     private final ApiContext api;
 
-    private final Optional<Consumer<ObjectNode>> reports;
+    private final Optional<ObjectNode> fields;
 
     DiagnosisApi(ApiContext api) {
         this(api, Optional.empty());
     }
 
-    private DiagnosisApi(ApiContext api, Optional<Consumer<ObjectNode>> reports) {
+    private DiagnosisApi(ApiContext api, Optional<ObjectNode> fields) {
         this.api = api;
-        this.reports = reports;
+        this.fields = fields;
     }
 
-    /** Returns this API for a request that also wants a {@link QueryReport}. */
-    DiagnosisApi explainingTo(Consumer<ObjectNode> report) {
-        return new DiagnosisApi(api, Optional.of(report));
+    /**
+     * Returns this API for one HTTP request. It puts the fields that the parameters {@code explain}
+     * and {@code maxTraces} add to the response into {@code more}.
+     */
+    DiagnosisApi addingTo(ObjectNode more) {
+        return new DiagnosisApi(api, Optional.of(more));
     }
 
     SettledReport settled(Parameters parameters, Caller caller)
@@ -233,6 +235,9 @@ final class DiagnosisApi {
                     if (links) {
                         map.addLinks();
                     }
+                    if (map.hasExactFailures()) {
+                        fields.ifPresent(more -> more.put("exactFailures", true));
+                    }
                     return map.build();
                 });
     }
@@ -258,9 +263,14 @@ final class DiagnosisApi {
             Parameters parameters, Caller caller, DiagnosisFilter filter, Answering<T> answering)
             throws ApiException, InterruptedException {
         boolean shared = parameters.bool("shared", false);
+        long maxTraces = parameters.number("maxTraces", Long.MAX_VALUE, 0);
+        boolean explains = fields.isPresent() && parameters.bool(Explained.PARAMETER, false);
         Optional<QueryReport> report =
-                reports.map(
-                        _ -> new QueryReport(filter.nanos().min(), filter.nanos().max(), false));
+                fields.filter(_ -> explains)
+                        .map(
+                                _ ->
+                                        new QueryReport(
+                                                filter.nanos().min(), filter.nanos().max(), false));
         QueryContext context =
                 api.query(
                         caller,
@@ -272,14 +282,26 @@ final class DiagnosisApi {
                 api.frontend()
                         .diagnose(
                                 context,
-                                queries ->
-                                        answering.answer(
-                                                new DiagnosisSession(
-                                                        queries, now, ReadBudget.DEFAULT, shared)));
+                                queries -> {
+                                    DiagnosisSession session =
+                                            new DiagnosisSession(
+                                                    queries, now, ReadBudget.DEFAULT, shared);
+                                    session.limitTo(maxTraces == 0 ? Long.MAX_VALUE : maxTraces);
+                                    T made = answering.answer(session);
+                                    if (session.sampledShare() < 1) {
+                                        fields.ifPresent(
+                                                more ->
+                                                        more.put(
+                                                                "sampledShare",
+                                                                session.sampledShare()));
+                                    }
+                                    return made;
+                                });
         report.ifPresent(
                 ended ->
-                        reports.orElseThrow()
-                                .accept(
+                        fields.orElseThrow()
+                                .set(
+                                        Explained.PARAMETER,
                                         ended.toJson(
                                                 QueryOutline.of(TraceQl.parse(filter.query())),
                                                 List.of())));

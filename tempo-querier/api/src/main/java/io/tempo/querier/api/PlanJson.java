@@ -54,7 +54,11 @@ final class PlanJson {
 
     private static void write(FactPlan plan, ObjectNode node) {
         ReadWindow window = plan.window();
-        node.put("data", window.onlyErrors() ? "facts of errors" : "facts");
+        node.put(
+                "data",
+                window.onlyErrors()
+                        ? "facts of errors"
+                        : window.skipsSuccesses() ? "facts of traces with errors" : "facts");
         node.put("start", Instant.ofEpochSecond(window.startSecond()).toString());
         node.put("end", Instant.ofEpochSecond(window.endSecond()).toString());
         node.put("marginSeconds", window.marginSeconds());

@@ -175,13 +175,10 @@ public final class QueryApi implements AutoCloseable {
 
     private ApiHandler.Endpoint page(Report report) {
         return call -> {
-            ObjectNode explained = Json.MAPPER.createObjectNode();
-            DiagnosisApi api =
-                    call.parameters().bool(Explained.PARAMETER, false)
-                            ? diagnosis.explainingTo(plan -> explained.set(Explained.PARAMETER, plan))
-                            : diagnosis;
+            ObjectNode more = Json.MAPPER.createObjectNode();
+            DiagnosisApi api = diagnosis.addingTo(more);
             ObjectNode response = JsonTrees.of(report.of(api, call.parameters(), call.caller()));
-            return ResponseFormat.json(response.setAll(explained), List.of());
+            return ResponseFormat.json(response.setAll(more), List.of());
         };
     }
 

@@ -1,6 +1,7 @@
 package io.tempo.querier.facts;
 
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Maps;
 
 import io.tempo.core.calls.CallTarget;
 import io.tempo.core.calls.Calls;
@@ -151,6 +152,13 @@ public final class CallCounts {
                     });
         }
         foldIfFull();
+    }
+
+    /** Replaces the groups of spans with errors by those of other counts of the same traces. */
+    public void takeErrorsOf(CallCounts other) {
+        groups.keySet().removeIf(group -> group.call.outcome() != SpanOutcome.OK);
+        groups.putAll(Maps.filterKeys(other.groups, one -> one.call.outcome() != SpanOutcome.OK));
+        coarseBuckets = Math.max(coarseBuckets, other.coarseBuckets);
     }
 
     /** Folds the least important groups if the budget is used up. It invalidates all counters. */

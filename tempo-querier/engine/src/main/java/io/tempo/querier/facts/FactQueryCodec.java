@@ -166,6 +166,7 @@ public final class FactQueryCodec {
                 .setReachSeconds(window.marginSeconds())
                 .setShare(window.share())
                 .setOnlyErrors(window.onlyErrors())
+                .setSkipsSuccesses(window.skipsSuccesses())
                 .build();
     }
 
@@ -264,7 +265,8 @@ public final class FactQueryCodec {
                 message.getEndSecond(),
                 message.getReachSeconds(),
                 message.getShare(),
-                message.getOnlyErrors());
+                message.getOnlyErrors(),
+                message.getSkipsSuccesses());
     }
 
     static SelectedTraces selectedTraces(RowsMessages.Selection message) {

@@ -19,7 +19,7 @@ public record FindSpansWithoutFacts() implements FactQuery {
 
     @Override
     public ReadWindow window() {
-        return new ReadWindow(0, CountSpec.MAX_SECOND, 0, 1, false);
+        return ReadWindow.of(0, CountSpec.MAX_SECOND);
     }
 
     @Override

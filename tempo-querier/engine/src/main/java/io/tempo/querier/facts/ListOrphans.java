@@ -35,7 +35,8 @@ public record ListOrphans(ReadWindow window, boolean withRoots) implements FactQ
 
     /**
      * The column with the id of the span whose parent is missing, if {@link #withRoots} is set;
-     * otherwise 0.
+     * otherwise 0. If the window {@linkplain ReadWindow#skipsSuccesses skips successes}, it has a
+     * hash of the span's operation instead, for {@link OrphanSelection}.
      */
     static final int ID = 5;
 
@@ -59,7 +60,7 @@ public record ListOrphans(ReadWindow window, boolean withRoots) implements FactQ
                             .addRow()
                             .set(KEY, facts.hash(row) + source.salt())
                             .set(PARENT_ID, orphan.parentId())
-                            .set(ID, withRoots && window.has(facts, row) ? orphan.id() : 0)
+                            .set(ID, idOf(orphan, facts, row))
                             .set(
                                     SHARED_ID,
                                     orphan.type().kind() == SpanKind.SERVER ? orphan.id() : 0)
@@ -68,5 +69,12 @@ public record ListOrphans(ReadWindow window, boolean withRoots) implements FactQ
                 }
             }
         }
+    }
+
+    private int idOf(BoundarySpan orphan, TraceFacts facts, int row) {
+        if (window.skipsSuccesses()) {
+            return ListMatchingTraces.hashOf(orphan.type().service(), orphan.type().operation());
+        }
+        return withRoots && window.has(facts, row) ? orphan.id() : 0;
     }
 }

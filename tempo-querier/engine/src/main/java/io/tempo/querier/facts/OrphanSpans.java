@@ -41,8 +41,19 @@ public record OrphanSpans(
      */
     private static final int SPARSENESS = 4;
 
+    private static final int MAX_SPARE_KEYS = 50_000;
+
     /** Builds the Bloom filters from the result lists of all {@link ListOrphans} jobs. */
     public static OrphanSpans of(List<PackedColumns> lists) {
+        return of(lists, 0);
+    }
+
+    /** As {@link #of}, for some of the orphans. A small filter of their traces is made sparser. */
+    static OrphanSpans sparse(List<PackedColumns> lists) {
+        return of(lists, MAX_SPARE_KEYS);
+    }
+
+    private static OrphanSpans of(List<PackedColumns> lists, int spareKeys) {
         int random = 0;
         int repeats = 0;
         HashIndex tops = new HashIndex(0);
@@ -61,7 +72,8 @@ public record OrphanSpans(
         // The same walk sizes the filters and fills them, so none that gets a key is empty.
         int[] sizes = new int[3];
         forEachKey(lists, _ -> sizes[0]++, _ -> sizes[1]++, _ -> sizes[2]++, _ -> {});
-        KeyBloomFilter traces = new KeyBloomFilter(sizes[0]);
+        KeyBloomFilter traces =
+                new KeyBloomFilter(Math.min(SPARSENESS * sizes[0], sizes[0] + spareKeys));
         KeyBloomFilter withErrors = new KeyBloomFilter(sizes[1]);
         KeyBloomFilter parents = new KeyBloomFilter(sizes[2]);
         forEachKey(lists, traces::add, withErrors::add, parents::add, parents::add);

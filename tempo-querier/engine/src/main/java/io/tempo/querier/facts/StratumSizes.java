@@ -1,5 +1,7 @@
 package io.tempo.querier.facts;
 
+import com.google.common.collect.Maps;
+
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.index.facts.ErrorFact;
 import io.tempo.core.index.facts.HashIndex;
@@ -87,6 +89,15 @@ public final class StratumSizes {
     public void add(StratumSizes other) {
         other.byStratum().forEach(this::add);
         spans += other.spans;
+    }
+
+    /** Returns a copy whose strata with errors come from other counts of the same traces. */
+    public StratumSizes withErrorsOf(StratumSizes other) {
+        StratumSizes both = new StratumSizes();
+        Maps.filterKeys(byStratum(), stratum -> !hasErrors(stratum)).forEach(both::add);
+        Maps.filterKeys(other.byStratum(), StratumSizes::hasErrors).forEach(both::add);
+        both.spans = spans * both.traces() / Math.max(1, traces());
+        return both;
     }
 
     /**

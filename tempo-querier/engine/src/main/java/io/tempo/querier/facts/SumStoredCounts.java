@@ -13,7 +13,7 @@ import java.io.IOException;
 public record SumStoredCounts(CountSpec spec) implements FactQuery {
     @Override
     public ReadWindow window() {
-        return new ReadWindow(spec.startSecond(), spec.endSecond(), 0, 1, false);
+        return ReadWindow.of(spec.startSecond(), spec.endSecond());
     }
 
     @Override

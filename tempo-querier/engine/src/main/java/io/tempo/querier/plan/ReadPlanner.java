@@ -123,7 +123,8 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
     public FactPlan facts(List<SourceSlice> all, FactRequest request) throws MissingStatistics {
         ReadWindow time = request.time();
         long margin = marginOf(all, time);
-        ReadWindow window = new ReadWindow(time.startSecond(), time.endSecond(), margin, 1, false);
+        ReadWindow window =
+                new ReadWindow(time.startSecond(), time.endSecond(), margin, 1, false, false);
         List<SourceSlice> sources = near(all, time, margin);
         long limit = budget.maxTraces() / (request.filter().isEmpty() ? 1 : 2);
         SampleLimit sample = request.limit();
@@ -160,6 +161,41 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
                 window, sources, request.relatesSpans() ? IN_FRONTEND : joinOf(sources, window));
     }
 
+    /**
+     * Lowers the share of a complete plan if it selects more traces than a request wants to read.
+     * The blocks stay the same, and {@link #failures} reads what the sample must not miss.
+     *
+     * @param selected the fraction of the range's traces that pass the filter
+     */
+    public FactPlan within(long maxTraces, FactPlan plan, double selected)
+            throws MissingStatistics {
+        if (!(plan.coverage() instanceof Coverage.Complete) || maxTraces >= budget.maxTraces()) {
+            return plan;
+        }
+        double traces = selected * tracesIn(plan.sources(), plan.window(), maxTraces);
+        if (traces <= (double) maxTraces) {
+            return plan;
+        }
+        ReadWindow window =
+                plan.window().sampledAt((double) maxTraces / ReadBudget.SAMPLE_DIVISOR / traces);
+        return FactPlan.of(
+                window,
+                plan.sources(),
+                plan.join() == IN_FRONTEND ? IN_FRONTEND : joinOf(plan.sources(), window));
+    }
+
+    /**
+     * Plans to read the traces with errors of a complete plan. Unlike {@link #errors}, it also
+     * reads their fragments without errors, so it gives the same failures as the complete plan.
+     */
+    public FactPlan failures(FactPlan all) {
+        ReadWindow time = all.window();
+        ReadWindow window =
+                new ReadWindow(
+                        time.startSecond(), time.endSecond(), time.marginSeconds(), 1, false, true);
+        return FactPlan.of(window, all.sources(), IN_FRONTEND);
+    }
+
     /** Returns the sources that may match, and those within {@code margin} seconds of them. */
     private static List<SourceSlice> nearMatches(
             List<SourceSlice> sources, Predicate<SourceSlice> mayMatch, long margin) {
@@ -192,7 +228,8 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
     public FactPlan errors(FactPlan all) {
         ReadWindow time = all.window();
         ReadWindow window =
-                new ReadWindow(time.startSecond(), time.endSecond(), time.marginSeconds(), 1, true);
+                new ReadWindow(
+                        time.startSecond(), time.endSecond(), time.marginSeconds(), 1, true, false);
         if (!(all.coverage() instanceof BlockSample sample)) {
             return FactPlan.of(window, all.sources(), IN_FRONTEND);
         }

@@ -5,7 +5,6 @@ import com.google.common.primitives.Ints;
 
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
-import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.IncompleteTraces;
 import io.tempo.querier.diagnosis.Operation;
@@ -81,7 +80,7 @@ public final class ErrorGroups {
     public static ErrorReport report(
             DiagnosisSession session, DiagnosisFilter filter, long stepSeconds)
             throws InterruptedException {
-        return new ErrorGroups(FilteredTraces.of(session, filter, stepSeconds, Kind.ERROR), true)
+        return new ErrorGroups(FilteredTraces.forErrors(session, filter, stepSeconds), true)
                 .report();
     }
 
@@ -111,7 +110,7 @@ public final class ErrorGroups {
     public static Optional<ErrorImpact> impact(
             DiagnosisSession session, DiagnosisFilter filter, long stepSeconds, String id)
             throws InterruptedException {
-        FilteredTraces filteredTraces = FilteredTraces.of(session, filter, stepSeconds, Kind.ERROR);
+        FilteredTraces filteredTraces = FilteredTraces.forErrors(session, filter, stepSeconds);
         ErrorGroups all = new ErrorGroups(filteredTraces, true);
         for (ErrorGroup group : all.groups) {
             if (group.key().id().equals(id)) {

@@ -337,6 +337,7 @@ public final class Incidents {
                 horizonAfter(back == wholeBack ? (long) STEPS_AFTER.getFirst() * stepSeconds : 0);
         DiagnosisFilter time = filter.during(start - back, end);
         FilteredTraces filteredTraces = FilteredTraces.of(session, time, time.seconds());
+        filteredTraces = isQuick ? filteredTraces : filteredTraces.unlimited();
         if (filteredTraces.readPlan().samplesBlocks() || reader.isOverfull()) {
             // The series of a sample of blocks have gaps, in which nothing can be detected.
             warnings.add(
@@ -350,6 +351,7 @@ public final class Incidents {
         // compared.
         TimeGrid grid = gridUpTo(end);
         Optional<SeriesSet> sample = isQuick ? uneventfulSample(grid) : Optional.empty();
+        filtered = sample.isPresent() ? filtered : filtered.unlimited();
         SeriesSet series =
                 sample.isPresent() ? sample.get() : reader.of(grid, filtered.routes(stepSeconds));
         detections.removeIf(one -> isFiltered(one) && !mayConcernFilter(one, series));

@@ -91,6 +91,7 @@ final class CallEdges {
     private Set<Ends> stopped(Map<Ends, List<CallGroup>> edges, long nowSeconds)
             throws InterruptedException {
         Set<Ends> stopped = new HashSet<>();
+        Map<Ends, List<CallGroup>> counted = source.filteredTraces().isLimited() ? null : edges;
         for (Outage outage :
                 Outage.ongoingIn(source.filteredTraces(), nowSeconds - ARRIVING_SECONDS)) {
             List<CallGroup> since = source.callsSince(outage.startSeconds());
@@ -100,9 +101,15 @@ final class CallEdges {
                 continue;
             }
             for (Ends ends : Sets.difference(edges.keySet(), byEnds(since).keySet())) {
-                if (ends.from().equals(Node.serviceId(outage.service()))
-                        && edges.get(ends).stream().noneMatch(CallGroup::isFolded)
-                        && outage.misses(count(edges.get(ends), _ -> true))) {
+                if (!ends.from().equals(Node.serviceId(outage.service()))
+                        || edges.get(ends).stream().anyMatch(CallGroup::isFolded)) {
+                    continue;
+                }
+                if (counted == null) {
+                    // One sampled call stands for many, and would make a rare edge look stopped.
+                    counted = byEnds(source.callsSince(traces.startSeconds()));
+                }
+                if (outage.misses(count(counted.getOrDefault(ends, List.of()), _ -> true))) {
                     stopped.add(ends);
                 }
             }
@@ -135,7 +142,7 @@ final class CallEdges {
         doubtful.removeIf(ends -> !edges.get(ends).stream().allMatch(mayArrive));
         if (doubtful.isEmpty()
                 || start >= traces.endSeconds()
-                || !source.filteredTraces().isExact()) {
+                || !source.filteredTraces().isExactUnlessLimited()) {
             return 0;
         }
         Map<Ends, List<CallGroup>> newest = byEnds(source.callsSince(start));

@@ -95,7 +95,8 @@ record CallGroup(
                                                                 == CallTarget.Kind.EXTERNAL))
                         .map(CallGroup::caller)
                         .collect(Collectors.toSet());
-        groups.replaceAll(one -> doubtful.contains(one.caller) ? one.marked() : one);
+        groups.replaceAll(
+                one -> doubtful.contains(one.caller) ? one.withCalls(one.calls.marked()) : one);
         return groups;
     }
 
@@ -115,8 +116,8 @@ record CallGroup(
         return all.stream().mapToDouble(one -> one.weight * (double) one.durations.total()).sum();
     }
 
-    private CallGroup marked() {
-        return new CallGroup(caller, callee, target, outcome, calls.marked(), durations);
+    CallGroup withCalls(Count other) {
+        return new CallGroup(caller, callee, target, outcome, other, durations);
     }
 
     /**
@@ -190,6 +191,11 @@ record CallGroup(
      */
     List<Object> callerEnd() {
         return List.of(caller, target.name(), target.rpcService(), outcome);
+    }
+
+    /** Returns a key for comparing answered calls: both services, and the outcome. */
+    List<Object> ends() {
+        return List.of(caller, callee, outcome);
     }
 
     /** Returns whether these are the calls to many rare targets, which were counted together. */

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -42,8 +42,14 @@ public final class MapBuilder {
     /** The ids of the nodes whose request counts are estimates. */
     private final Set<String> estimated = new HashSet<>();
 
+    private boolean hasExactFailures;
+
     /** Creates a builder with an empty map. */
     public MapBuilder(DiagnosisSession session, DiagnosisFilter traces) {
+        if (!traces.isEverything()) {
+            // No precomputed count could tell which rare edges of a filter a sample has missed.
+            session.limitTo(Long.MAX_VALUE);
+        }
         this.source = new MapSource(session, traces);
         this.traces = traces;
     }
@@ -55,6 +61,12 @@ public final class MapBuilder {
     public void addCalls(Instant now) throws InterruptedException {
         FilteredTraces filteredTraces = source.filteredTraces();
         CallCounts counts = filteredTraces.calls();
+        List<CallGroup> joined = List.of();
+        if (filteredTraces.isLimited()) {
+            CallCounts failing = filteredTraces.withAllErrors().calls();
+            counts.takeErrorsOf(failing);
+            joined = CallGroup.of(failing);
+        }
         Map<String, Count> requests = new HashMap<>();
         Map<String, Count> failed = new HashMap<>();
         counts.groups()
@@ -97,28 +109,72 @@ public final class MapBuilder {
                     "There are so many connections that latencies are rounded by up to %s."
                             .formatted(ReportNumbers.percent(counts.durationError())));
         }
-        if (!filteredTraces.isExact() && traces.isEverything()) {
-            addRare(calls);
+        if (filteredTraces.isLimited()) {
+            Count failures =
+                    calls.stream()
+                            .filter(group -> group.outcome() != SpanOutcome.OK)
+                            .map(CallGroup::calls)
+                            .reduce(Count.NONE, Count::plus);
+            hasExactFailures =
+                    !filteredTraces.withAllErrors().marked().spans(failures).isEstimate();
+            completeSuccesses(calls, joined);
+        } else if (!filteredTraces.isExact() && traces.isEverything()) {
+            addRare(calls, CallGroup.ofRollups(source, traces));
         }
         edges.addAll(new CallEdges(source, traces).find(calls, now.getEpochSecond()));
     }
 
+    /** Returns whether the numbers of failures are exact although other calls were sampled. */
+    public boolean hasExactFailures() {
+        return hasExactFailures;
+    }
+
     /**
-     * Adds the rare calls that were missed because only a sample of a long time range was read.
-     * Their counts come from the span counts that indexes have precomputed.
+     * Completes a sample of the successful calls.
+     *
+     * @param joined has the rare calls between blocks, which precomputed counts do not connect
      */
-    private void addRare(List<CallGroup> sampled) throws InterruptedException {
-        Function<CallGroup, List<Object>> ends =
-                one -> List.of(one.caller(), one.callee(), one.outcome());
+    private void completeSuccesses(List<CallGroup> calls, List<CallGroup> joined)
+            throws InterruptedException {
+        List<CallGroup> stored = CallGroup.ofRollups(source, traces);
+        stored.removeIf(group -> group.outcome() != SpanOutcome.OK);
+        addRare(calls, stored);
+        Map<List<Object>, Count> unanswered = new HashMap<>();
+        stored.stream()
+                .filter(group -> !group.isAnswered())
+                .forEach(group -> unanswered.merge(group.callerEnd(), group.calls(), Count::plus));
+        Set<List<Object>> known = calls.stream().map(CallGroup::ends).collect(Collectors.toSet());
+        for (CallGroup group : joined) {
+            if (group.isAnswered() && !known.contains(group.ends())) {
+                // If the caller's spans were counted already, this only tells who answers them.
+                boolean isCounted = unanswered.containsKey(group.callerEnd());
+                calls.add(group.withCalls(isCounted ? Count.NONE : group.calls()));
+            }
+        }
+        // Whether an external server is new, or calls have stopped, depends on small counts.
+        // Indexes have the true ones for the targets that never answer.
+        Stream.concat(calls.stream(), stored.stream())
+                .filter(CallGroup::isAnswered)
+                .forEach(group -> unanswered.remove(group.callerEnd()));
+        calls.replaceAll(
+                group ->
+                        group.withCalls(unanswered.getOrDefault(group.callerEnd(), group.calls())));
+    }
+
+    /**
+     * Adds the rare calls that were missed because only a sample of the traces was read. Their
+     * counts come from the span counts that indexes have precomputed.
+     */
+    private static void addRare(List<CallGroup> sampled, List<CallGroup> stored) {
         Set<List<Object>> known = new HashSet<>();
-        sampled.forEach(group -> Collections.addAll(known, group.callerEnd(), ends.apply(group)));
+        sampled.forEach(group -> Collections.addAll(known, group.callerEnd(), group.ends()));
         // A block may hold a call without the span that answers it, so compare unanswered calls
         // only by what the caller's span says.
-        CallGroup.ofRollups(source, traces).stream()
+        stored.stream()
                 .filter(
                         group ->
                                 !known.contains(
-                                        group.isAnswered() ? ends.apply(group) : group.callerEnd()))
+                                        group.isAnswered() ? group.ends() : group.callerEnd()))
                 .forEach(sampled::add);
     }
 

@@ -54,9 +54,9 @@ final class MapSource {
         return filteredTraces;
     }
 
-    /** Returns the calls in the map's traces from the given Unix second on. */
+    /** Returns the calls in the map's traces from the given Unix second on, without its limit. */
     List<CallGroup> callsSince(long second) throws InterruptedException {
-        FilteredTraces since = filteredTraces().during(second, traces.endSeconds());
+        FilteredTraces since = filteredTraces().during(second, traces.endSeconds()).unlimited();
         return session.releasing(() -> CallGroup.of(since.calls()));
     }
 

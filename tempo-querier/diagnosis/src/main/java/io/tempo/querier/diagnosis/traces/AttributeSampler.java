@@ -152,9 +152,10 @@ public final class AttributeSampler {
      * further block would cost a dictionary and a page of every column. Without a filter, this
      * needs no join of split traces.
      */
-    public static AttributeSampler ofSpans(FilteredTraces filteredTraces)
-            throws InterruptedException {
-        DiagnosisFilter filter = filteredTraces.filter();
+    public static AttributeSampler ofSpans(FilteredTraces traces) throws InterruptedException {
+        DiagnosisFilter filter = traces.filter();
+        // Without a filter nothing is counted, and a rare operation needs all traces to draw from.
+        FilteredTraces filteredTraces = filter.isEverything() ? traces.unlimited() : traces;
         if (!isLarge(filteredTraces)) {
             return new AttributeSampler(filteredTraces);
         }

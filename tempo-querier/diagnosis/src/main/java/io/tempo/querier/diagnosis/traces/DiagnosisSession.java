@@ -63,6 +63,8 @@ public final class DiagnosisSession {
     private final Map<TraceQuery, TracesData> examples = new HashMap<>();
     private long heldBytes;
     private long joinBytes;
+    private long maxTraces = Long.MAX_VALUE;
+    private double sampledShare = 1;
 
     /**
      * Creates the session of one request.
@@ -77,6 +79,27 @@ public final class DiagnosisSession {
         this.now = now;
         this.budget = budget;
         this.sharesJoins = sharesJoins;
+    }
+
+    /**
+     * Lets this session estimate the traces without errors wherever a time range and a filter
+     * select more than this many traces. Call it before the first query.
+     */
+    public void limitTo(long traces) {
+        maxTraces = traces;
+    }
+
+    long maxTraces() {
+        return maxTraces;
+    }
+
+    /** Returns the least share of traces that was read because of {@link #limitTo}; else 1. */
+    public double sampledShare() {
+        return sampledShare;
+    }
+
+    void noteSample(double share) {
+        sampledShare = Math.min(sampledShare, share);
     }
 
     /** Returns the time at which the request arrived. */

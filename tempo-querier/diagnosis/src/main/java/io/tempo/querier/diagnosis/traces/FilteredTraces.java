@@ -55,6 +55,10 @@ import java.util.stream.LongStream;
  * the query-frontend, or {@linkplain JoinGroups in queriers}. The {@link FactPlan} says by which
  * factor each block's counts are scaled up, and {@link #marked} says which counts are estimates.
  *
+ * <p>If the request {@linkplain DiagnosisSession#limitTo limits its traces}, a share of them is
+ * read, and all {@linkplain #withAllErrors traces with errors} in a second plan. The counts of this
+ * class then combine both, so only their part without errors is estimated.
+ *
  * <p>Counts are computed lazily: the first call that needs one runs jobs, and blocks until they
  * end. The counts of traces, requests and errors may be asked for in any order. Call {@link
  * #warnings} last, since it describes what has been counted. All counts of one API request share a
@@ -76,6 +80,9 @@ public final class FilteredTraces {
 
     /** Tells which traces pass the filter; null until the filter has been tested. */
     private SelectedTraces selectedTraces;
+
+    /** The plan that reads all traces, if the request's limit has lowered its share; else null. */
+    private FactPlan complete;
 
     private boolean withErrorDetails = true;
     private TraceCounts counts;
@@ -118,11 +125,81 @@ public final class FilteredTraces {
             long stepSeconds,
             Kind... kinds)
             throws InterruptedException {
+        return of(session, filter, limit, filter.countSpec(stepSeconds, kinds), true);
+    }
+
+    /** Returns the traces of a filter, of which only the errors will be counted. */
+    public static FilteredTraces forErrors(
+            DiagnosisSession session, DiagnosisFilter filter, long stepSeconds)
+            throws InterruptedException {
+        CountSpec spec = filter.countSpec(stepSeconds, Kind.ERROR);
+        return of(session, filter, ReadBudget.SAMPLE, spec, false);
+    }
+
+    private static FilteredTraces of(
+            DiagnosisSession session,
+            DiagnosisFilter filter,
+            SampleLimit limit,
+            CountSpec spec,
+            boolean needsSuccesses)
+            throws InterruptedException {
         FactRequest request = filter.request(limit);
-        FactReader reader = session.read((planner, all) -> planner.facts(all, request));
+        FactPlan complete = session.decide((planner, all) -> planner.facts(all, request));
+        long most = session.maxTraces();
+        FactPlan ofAll = session.decide((planner, _) -> planner.within(most, complete, 1));
+        boolean dependsOnFilter =
+                needsSuccesses && !filter.isEverything() && !ofAll.equals(complete);
+        double selected = dependsOnFilter ? selectedShare(session, filter, ofAll) : 1;
+        FactReader reader = session.read((planner, _) -> planner.within(most, complete, selected));
         reader.plan().sample().ifPresent(sample -> session.keep(sample.memoryBytes()));
-        return new FilteredTraces(
-                session, filter, reader, filter.countSpec(stepSeconds, kinds), null);
+        FilteredTraces traces = new FilteredTraces(session, filter, reader, spec, null);
+        traces.complete = reader.plan().window().equals(complete.window()) ? null : complete;
+        return traces;
+    }
+
+    /** Estimates from a sample, without a join, which fraction of all traces passes a filter. */
+    private static double selectedShare(
+            DiagnosisSession session, DiagnosisFilter filter, FactPlan sample)
+            throws InterruptedException {
+        SelectedTraces selected =
+                new SelectedTraces(
+                        sample.window(), filter.query(), KeyBloomFilter.NONE, new HashIndex(0), 1);
+        CountSpec spec = filter.countSpec(filter.seconds());
+        FactReader reader = new FactReader(session, sample);
+        double matches =
+                new FilteredTraces(session, filter, reader, spec, selected).unsplitTraces();
+        return Math.min(1, matches / Math.max(1, session.tracesIn(filter)));
+    }
+
+    /** Returns whether the request's limit leaves only a share of the traces without errors. */
+    public boolean isLimited() {
+        return complete != null;
+    }
+
+    /** Returns the traces that a request without a limit would read. */
+    public FilteredTraces unlimited() throws InterruptedException {
+        return isLimited() ? readBy((_, _) -> complete, spec) : this;
+    }
+
+    /**
+     * Returns traces that have each trace with errors that a request without a limit would read.
+     * They may lack any of the others.
+     */
+    public FilteredTraces withAllErrors() throws InterruptedException {
+        if (isLimited() && errorsOfAll == null) {
+            FilteredTraces failing = readBy((planner, _) -> planner.failures(complete), spec);
+            // In an outage they may be too many for the frontend, and are most of the work anyway.
+            errorsOfAll = failing.reader.listing().window().share() == 1 ? failing : unlimited();
+        }
+        return isLimited() ? errorsOfAll : this;
+    }
+
+    private FilteredTraces readBy(DiagnosisSession.Decision<FactPlan> plan, CountSpec counted)
+            throws InterruptedException {
+        FilteredTraces traces =
+                new FilteredTraces(session, filter, session.read(plan), counted, null);
+        traces.withErrorDetails = withErrorDetails;
+        return traces;
     }
 
     /**
@@ -145,7 +222,8 @@ public final class FilteredTraces {
         DiagnosisFilter part = filter.during(start, end);
         if (start < filter.startSeconds()
                 || end > filter.endSeconds()
-                || readPlan().samplesBlocks()) {
+                || readPlan().samplesBlocks()
+                || isLimited()) {
             return of(
                     session,
                     part,
@@ -184,9 +262,12 @@ public final class FilteredTraces {
 
     /** Returns the traces of the same time range without the filter. */
     public FilteredTraces everything() {
-        return filter.isEverything()
-                ? this
-                : new FilteredTraces(session, filter.everything(), reader, spec, null);
+        if (filter.isEverything()) {
+            return this;
+        }
+        FilteredTraces all = new FilteredTraces(session, filter.everything(), reader, spec, null);
+        all.complete = complete;
+        return all;
     }
 
     /**
@@ -195,6 +276,7 @@ public final class FilteredTraces {
      */
     public FilteredTraces withoutErrorDetails() {
         FilteredTraces plain = new FilteredTraces(session, filter, reader, spec, selectedTraces);
+        plain.complete = complete;
         plain.withErrorDetails = false;
         return plain;
     }
@@ -246,6 +328,9 @@ public final class FilteredTraces {
 
     private SelectedTraces undecided() throws InterruptedException {
         OrphanListing listing = reader.listing();
+        if (isLimited()) {
+            session.noteSample(listing.window().share());
+        }
         return new SelectedTraces(
                 listing.window().during(filter.startSeconds(), filter.endSeconds()),
                 filter.isEverything() ? "" : filter.query(),
@@ -357,7 +442,12 @@ public final class FilteredTraces {
 
     /** Returns whether all traces of the range were read, and the filter was tested on each. */
     public boolean isExact() throws InterruptedException {
-        return !readPlan().samplesBlocks() && readPlan().isExact(selectedTraces());
+        return !isLimited() && !readPlan().samplesBlocks() && readPlan().isExact(selectedTraces());
+    }
+
+    /** Returns whether all traces were read, or would be without the request's limit. */
+    public boolean isExactUnlessLimited() throws InterruptedException {
+        return isLimited() || isExact();
     }
 
     /** Returns the counts that pages show, each of which says whether it is an estimate. */
@@ -371,7 +461,8 @@ public final class FilteredTraces {
 
     /** Returns the counts of traces and requests. */
     public CountTable countTable() throws InterruptedException {
-        return counts().countTable();
+        CountTable own = counts().countTable();
+        return isLimited() ? own.withErrorsOf(withAllErrors().countTable()) : own;
     }
 
     /**
@@ -379,7 +470,8 @@ public final class FilteredTraces {
      * rates are computed.
      */
     public StratumSizes strata() throws InterruptedException {
-        return counts().strata();
+        StratumSizes own = counts().strata();
+        return isLimited() ? own.withErrorsOf(withAllErrors().strata()) : own;
     }
 
     /**
@@ -404,6 +496,9 @@ public final class FilteredTraces {
      * sample, errors get a plan of their own, which covers more.
      */
     FilteredTraces ofErrors() throws InterruptedException {
+        if (isLimited()) {
+            return withAllErrors().ofErrors();
+        }
         if (errorsOfAll != null) {
             return errorsOfAll;
         }
@@ -423,11 +518,7 @@ public final class FilteredTraces {
     }
 
     private FilteredTraces withPlanForErrors() throws InterruptedException {
-        FactReader ofErrors = session.read((planner, _) -> planner.errors(readPlan()));
-        FilteredTraces errors =
-                new FilteredTraces(session, filter, ofErrors, spec.of(Kind.ERROR), null);
-        errors.withErrorDetails = withErrorDetails;
-        return errors;
+        return readBy((planner, _) -> planner.errors(readPlan()), spec.of(Kind.ERROR));
     }
 
     /**
@@ -526,7 +617,10 @@ public final class FilteredTraces {
         return routes;
     }
 
-    /** Counts the calls between the services in these traces, and the requests to each service. */
+    /**
+     * Counts the calls between the services in these traces, and the requests to each service. If
+     * they are {@linkplain #isLimited limited}, the failures too are only those of the sample.
+     */
     public CallCounts calls() throws InterruptedException {
         CallCounts calls =
                 countSpans(operations == null && !filter.isEverything(), true, KeyBloomFilter.NONE);
@@ -558,7 +652,9 @@ public final class FilteredTraces {
             countSpansHere(query, spans, calls);
         }
         session.keep(spans.memoryBytes() + calls.memoryBytes());
-        operations = withOperations ? spans : operations;
+        if (withOperations) {
+            operations = isLimited() ? spans.withErrorsOf(withAllErrors().operations()) : spans;
+        }
         return calls;
     }
 
@@ -634,7 +730,10 @@ public final class FilteredTraces {
      */
     public List<String> warnings() throws InterruptedException {
         List<String> warnings = new ArrayList<>(session.unreadable());
-        if (coverage() instanceof BlockSample sample) {
+        if (isLimited()) {
+            // The response says in a field of its own that the request's limit has applied.
+            warnings.addAll(errorsOfAll == null ? List.of() : errorsOfAll.warnings());
+        } else if (coverage() instanceof BlockSample sample) {
             BlockSample largest =
                     errorsOfAll == null ? sample : errorsOfAll.readPlan().sample().orElse(sample);
             warnings.add(
@@ -661,7 +760,7 @@ public final class FilteredTraces {
         }
         TraceCounts withErrors =
                 counts != null || errorsOfAll == null ? counts : errorsOfAll.counts;
-        if (withErrorDetails && withErrors != null && withErrors.errors().isCut()) {
+        if (withErrorDetails && !isLimited() && withErrors != null && withErrors.errors().isCut()) {
             warnings.add(
                     "There are thousands of different errors, so rare ones are counted together."
                             + " Counts that are marked may be too low, and a group of their size"
@@ -670,7 +769,9 @@ public final class FilteredTraces {
         Optional<String> duplicates = session.queries().duplicatesWarning(filter.nanos());
         if (duplicates.isPresent()) {
             warnings.add(duplicates.get());
-        } else if (!readPlan().samplesBlocks() && repeats() > 0) {
+        } else if (!readPlan().samplesBlocks()
+                && (!isLimited() || counts != null)
+                && repeats() > 0) {
             warnings.add(
                     "Some spans of this time were sent twice, or their traces have several roots (%s). They may count twice until their blocks are compacted."
                             .formatted(ReportNumbers.count(repeats(), "case")));
@@ -678,6 +779,6 @@ public final class FilteredTraces {
         if (isWeighted()) {
             warnings.add(THRESHOLDS);
         }
-        return warnings;
+        return warnings.stream().distinct().toList();
     }
 }

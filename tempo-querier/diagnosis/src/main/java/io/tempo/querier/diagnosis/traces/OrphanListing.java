@@ -4,9 +4,11 @@ import io.tempo.core.index.facts.PackedColumns;
 import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.split.SourceId;
+import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.facts.FactQuery;
 import io.tempo.querier.facts.FindSplitTraces;
 import io.tempo.querier.facts.ListOrphans;
+import io.tempo.querier.facts.OrphanSelection;
 import io.tempo.querier.facts.OrphanSpans;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.frontend.FactJobs;
@@ -75,6 +77,9 @@ final class OrphanListing implements Cacheable {
                                 / ReadBudget.JOINS_PER_REQUEST
                                 / ReadBudget.BYTES_PER_ORPHAN);
         ReadWindow window = plan.window();
+        if (window.skipsSuccesses()) {
+            return ofFailures(session, reader, fitting);
+        }
         for (boolean withRoots = plan.isSmall() && !window.onlyErrors(); ; withRoots = false) {
             ListOrphans query = new ListOrphans(window, withRoots);
             List<SourceSlice> rowGroups = plan.rowGroups(window, true);
@@ -87,6 +92,43 @@ final class OrphanListing implements Cacheable {
             }
             window = withRoots ? window : window.withShare(0.9 * window.share() / attempt.excess);
         }
+    }
+
+    /**
+     * Lists the orphans of the traces with errors. An orphan's own fragment may have none, so these
+     * traces are listed first. If they exceed the memory, the listing has the share 0.
+     */
+    private static OrphanListing ofFailures(
+            DiagnosisSession session, FactReader reader, long fitting) throws InterruptedException {
+        ReadWindow window = reader.plan().window();
+        DiagnosisFilter around = DiagnosisFilter.around(window);
+        ReadWindow errors =
+                new ReadWindow(around.startSeconds(), around.endSeconds(), 0, 1, true, false);
+        long most =
+                fitting
+                        * ReadBudget.BYTES_PER_ORPHAN
+                        / (ReadBudget.BYTES_PER_ORPHAN + ReadBudget.BYTES_PER_FAILING_ORPHAN);
+        OrphanSelection selection = new OrphanSelection();
+        // Every fragment has a root or an orphan, so this lists all that have errors.
+        for (ListOrphans query :
+                List.of(new ListOrphans(errors, true), new ListOrphans(window, false))) {
+            reader.ask(
+                    query,
+                    true,
+                    (_, result) -> {
+                        if (selection.size() <= most && query.withRoots()) {
+                            selection.addFailing(result.list());
+                        } else if (selection.size() <= most) {
+                            selection.add(result.list());
+                        }
+                        session.holdJoin(selection.memoryBytes());
+                    });
+            if (selection.size() > most) {
+                return new OrphanListing(
+                        window.withShare(0), OrphanSpans.of(List.of()), List.of(), Map.of());
+            }
+        }
+        return new OrphanListing(window, selection.orphans(), List.of(), Map.of());
     }
 
     private static Attempt listInFrontend(

@@ -32,6 +32,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongPredicate;
 
 /**
  * Draws a stratified sample of some {@link FilteredTraces}, with their call trees. Each trace
@@ -57,6 +58,9 @@ public final class StratifiedSampler {
     private final SamplingRates rates;
     private final SelectSplitTraces.Sampled sampled;
 
+    /** Draws the traces with errors if they are read apart from the others; otherwise null. */
+    private StratifiedSampler ofErrors;
+
     /** A sampled trace, with its spans from each block and the keys of these blocks. */
     private record Drawn(
             TraceId id, List<CallTreeBuilder.Fragment> fragments, Set<SourceId> sources) {}
@@ -69,10 +73,31 @@ public final class StratifiedSampler {
      */
     public StratifiedSampler(FilteredTraces filteredTraces, Set<Long> favoured)
             throws InterruptedException {
+        this(
+                filteredTraces,
+                filteredTraces.strata(),
+                favoured,
+                stratum -> !filteredTraces.isLimited() || !StratumSizes.hasErrors(stratum));
+        if (filteredTraces.isLimited()) {
+            ofErrors =
+                    new StratifiedSampler(
+                            filteredTraces.withAllErrors(),
+                            filteredTraces.strata(),
+                            favoured,
+                            StratumSizes::hasErrors);
+        }
+    }
+
+    private StratifiedSampler(
+            FilteredTraces filteredTraces,
+            StratumSizes strata,
+            Set<Long> favoured,
+            LongPredicate isDrawn)
+            throws InterruptedException {
         this.filteredTraces = filteredTraces;
-        this.counts = filteredTraces.strata().byStratum();
+        this.counts = strata.byStratum();
         this.selectedTraces = filteredTraces.selectedTraces();
-        this.rates = ratesFor(filteredTraces.strata(), favoured);
+        this.rates = ratesFor(strata, favoured, isDrawn);
         FactReader reader = filteredTraces.reader();
         JoinedSplitTraces known = reader.joined();
         this.sampled =
@@ -81,7 +106,7 @@ public final class StratifiedSampler {
         this.joined = known.with(reader, selectedTraces, sampled, Integer.MAX_VALUE);
     }
 
-    private SamplingRates ratesFor(StratumSizes all, Set<Long> favoured) {
+    private SamplingRates ratesFor(StratumSizes all, Set<Long> favoured, LongPredicate isDrawn) {
         double traces = Math.max(1, all.traces());
         long spans =
                 Math.min(
@@ -141,7 +166,7 @@ public final class StratifiedSampler {
                                                 ReadBudget.TRACES_PER_ERROR
                                                         * scale
                                                         / counts.get(one))));
-        byStratum.replaceAll((_, rate) -> Math.min(1, rate));
+        byStratum.replaceAll((stratum, rate) -> isDrawn.test(stratum) ? Math.min(1, rate) : 0);
         return new SamplingRates(byStratum);
     }
 
@@ -189,6 +214,9 @@ public final class StratifiedSampler {
                     sample.add(new WeightedTrace(match, weight, key, List.copyOf(one.sources)));
                     filteredTraces.session().hold(bytes[0] += match.memoryBytes());
                 });
+        if (ofErrors != null) {
+            sample.addAll(ofErrors.draw());
+        }
         sample.sort(Comparator.comparingDouble(one -> TraceOrder.shareUpTo(one.id())));
         return sample;
     }

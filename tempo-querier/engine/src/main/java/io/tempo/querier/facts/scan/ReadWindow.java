@@ -13,28 +13,40 @@ import java.util.function.IntPredicate;
  * @param share the share of each block's traces to read; less than 1 if the range is too large to
  *     read completely
  * @param onlyErrors whether to read only the fragments of traces that contain errors
+ * @param skipsSuccesses whether a job may skip a fragment without errors, unless the query lists
+ *     its trace as split. The result must not depend on that, since release 0.10 skips nothing
  */
 public record ReadWindow(
-        long startSecond, long endSecond, long marginSeconds, double share, boolean onlyErrors) {
+        long startSecond,
+        long endSecond,
+        long marginSeconds,
+        double share,
+        boolean onlyErrors,
+        boolean skipsSuccesses) {
     /** Returns all traces of a time range, without their spans in blocks outside of it. */
     public static ReadWindow of(long startSecond, long endSecond) {
-        return new ReadWindow(startSecond, endSecond, 0, 1, false);
+        return new ReadWindow(startSecond, endSecond, 0, 1, false, false);
     }
 
     /** Returns a copy for a shorter time range, which must lie within this one. */
     public ReadWindow during(long start, long end) {
-        return new ReadWindow(start, end, marginSeconds, share, onlyErrors);
+        return new ReadWindow(start, end, marginSeconds, share, onlyErrors, skipsSuccesses);
     }
 
     /** Returns a copy without a time range, so that cached results serve every range. */
     public ReadWindow ofAllTimes() {
-        return new ReadWindow(0, CountSpec.MAX_SECOND, 0, share, onlyErrors);
+        return new ReadWindow(0, CountSpec.MAX_SECOND, 0, share, onlyErrors, skipsSuccesses);
     }
 
     /** Returns a copy that looks at most this many seconds beyond its time range. */
     public ReadWindow reachingAtMost(long seconds) {
         return new ReadWindow(
-                startSecond, endSecond, Math.min(marginSeconds, seconds), share, onlyErrors);
+                startSecond,
+                endSecond,
+                Math.min(marginSeconds, seconds),
+                share,
+                onlyErrors,
+                skipsSuccesses);
     }
 
     /**
@@ -48,7 +60,8 @@ public record ReadWindow(
 
     /** Returns a copy that reads another share of the traces. */
     public ReadWindow withShare(double other) {
-        return new ReadWindow(startSecond, endSecond, marginSeconds, other, onlyErrors);
+        return new ReadWindow(
+                startSecond, endSecond, marginSeconds, other, onlyErrors, skipsSuccesses);
     }
 
     public TraceFacts rowsOf(FactSource source) throws IOException {

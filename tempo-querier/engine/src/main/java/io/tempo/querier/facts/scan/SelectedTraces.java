@@ -83,10 +83,13 @@ public record SelectedTraces(
             if (!isRead.test(row)) {
                 continue;
             }
+            boolean isSplit = !split.isEmpty() && split.mayHave(facts.hash(row) + salt);
+            if (window.skipsSuccesses() && !isSplit && !facts.hasErrors(row)) {
+                continue;
+            }
             // Also check for spans whose parent is missing, since one may have arrived after the
             // Bloom filter "split" was built.
-            if (facts.hasBoundarySpans(row)
-                    || (!split.isEmpty() && split.mayHave(facts.hash(row) + salt))) {
+            if (isSplit || facts.hasBoundarySpans(row)) {
                 fragments.set(row);
             } else if (window.has(facts, row)) {
                 whole.set(row);

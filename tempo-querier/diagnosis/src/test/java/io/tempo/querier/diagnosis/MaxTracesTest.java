@@ -1,0 +1,313 @@
+package io.tempo.querier.diagnosis;
+
+import static io.tempo.querier.diagnosis.SpanSource.Call.client;
+import static io.tempo.querier.diagnosis.SpanSource.Call.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.assertj.core.api.Assertions.withinPercentage;
+
+import io.opentelemetry.proto.trace.v1.Span;
+import io.opentelemetry.proto.trace.v1.Span.SpanKind;
+import io.tempo.core.counts.CountKey.Kind;
+import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.diagnosis.SpanSource.Question;
+import io.tempo.querier.diagnosis.changes.ChangeReport;
+import io.tempo.querier.diagnosis.errors.ErrorGroups;
+import io.tempo.querier.diagnosis.errors.ErrorReport;
+import io.tempo.querier.diagnosis.map.MapBuilder;
+import io.tempo.querier.diagnosis.map.ServiceMap;
+import io.tempo.querier.diagnosis.map.ServiceMap.Edge;
+import io.tempo.querier.diagnosis.requests.RequestReport;
+import io.tempo.querier.diagnosis.requests.Requests;
+import io.tempo.querier.diagnosis.traces.FilteredTraces;
+
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Random;
+
+/**
+ * A request that limits its traces estimates only what succeeded. Many traces lie in two blocks.
+ */
+class MaxTracesTest {
+    private static final long MAX_TRACES = 1_500;
+    private static final long START = 1_000;
+    private static final DiagnosisFilter ALL = DiagnosisFilter.of("", START, START + 119);
+    private static final SpanSource SHOP = new SpanSource();
+
+    @BeforeAll
+    static void store() {
+        Random random = new Random(1);
+        Call message =
+                new Call(
+                        "web",
+                        "send",
+                        SpanKind.SPAN_KIND_PRODUCER,
+                        1,
+                        "",
+                        List.of(
+                                new Call(
+                                        "mailer",
+                                        "far",
+                                        SpanKind.SPAN_KIND_CONSUMER,
+                                        1,
+                                        "",
+                                        List.of(),
+                                        _ -> {})),
+                        _ -> {});
+        SHOP.withRandomIds(random);
+        for (long minute : new long[] {START, START + 60}) {
+            SHOP.add(minute, 2_000, order("gold", ""))
+                    .add(minute, 100, order("gold", "sold out"))
+                    .add(minute, 1_000, order("free", ""))
+                    .add(minute, 50, order("trial", ""))
+                    .add(minute, 2, order("trial", "expired"))
+                    .add(minute, 20, handled());
+        }
+        SHOP.add(START + 60, 12, order("gold", "books differ"))
+                .add(START, 1, server("web", 1, call("archive", server("archive", 1))))
+                .add(START, 1, server("web", 1, call("audit", server("audit", 1).named("far"))))
+                .add(START, 2, server("web", 1, message))
+                .add(START, 1, server("web", 1, call("bank.example")))
+                .inBlocks(
+                        one -> {
+                            Span span = one.getScopeSpans(0).getSpans(0);
+                            return span.getName().equals("far")
+                                    ? 2
+                                    : span.getName().equals("check") ? random.nextInt(2) : 0;
+                        });
+    }
+
+    private static Call call(String address, Call... answer) {
+        return client("web", 1, answer).with("server.address", address);
+    }
+
+    /**
+     * Only the span of "stock" has the plan, so a filter may match in another block than the root.
+     */
+    private static Call order(String plan, String error) {
+        String passedOn = error.isEmpty() ? "" : "500";
+        Call stock = server("stock", 1).named("check").failing(error).with("plan", plan);
+        return server("web", 1, call("stock", stock).failing(passedOn)).failing(passedOn);
+    }
+
+    /** Only the fragment without errors shows that this request has succeeded. */
+    private static Call handled() {
+        Call cache = server("cache", 1).named("far").failing("miss");
+        return server("web", 1, call("cache", cache).ok()).ok().with("plan", "gold");
+    }
+
+    private static <T> T limited(SpanSource source, long now, Question<T> question)
+            throws Exception {
+        return source.ask(
+                Instant.ofEpochSecond(now),
+                session -> {
+                    session.limitTo(MAX_TRACES);
+                    return question.of(session);
+                });
+    }
+
+    private static <T> T limited(Question<T> question) throws Exception {
+        return limited(SHOP, SpanSource.PRESENT, question);
+    }
+
+    private static DiagnosisFilter plan(String plan) {
+        return plan == null ? ALL : ALL.withQuery("{ span.plan = `" + plan + "` }");
+    }
+
+    private static ServiceMap map(SpanSource source, long now, DiagnosisFilter filter)
+            throws Exception {
+        return limited(
+                source,
+                now,
+                session -> {
+                    MapBuilder map = new MapBuilder(session, filter);
+                    map.addCalls(session.now());
+                    assertThat(map.hasExactFailures()).isEqualTo(filter.isEverything());
+                    assertThat(session.sampledShare() < 1).isEqualTo(filter.isEverything());
+                    return map.build();
+                });
+    }
+
+    @ParameterizedTest
+    @CsvSource({", 6401, 216, 256", "gold, 4252, 212, 252"})
+    void failedRequestsAreExactAndTheOthersAreMarked(
+            String plan, long requests, long failed, long withErrors) throws Exception {
+        RequestReport report = limited(session -> Requests.count(session, plan(plan), 10));
+
+        assertThat(report.failedRequests()).isEqualTo(failed);
+        assertThat(report.requestsWithErrors()).isEqualTo(withErrors);
+        assertThat(report.cells().stream().mapToLong(RequestReport.Cell::failed).sum())
+                .isEqualTo(failed);
+        assertThat(report.requests()).isCloseTo(requests, withinPercentage(15));
+        assertThat(report.estimated()).containsExactly("requests", "cells");
+        assertThat(report.warnings()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({", 4", "gold, 3", "trial, 1", "free, 0"})
+    void errorsAreThoseWithoutALimitAndNeedNoSample(String plan, int groups) throws Exception {
+        ErrorReport report =
+                limited(
+                        session -> {
+                            ErrorReport errors = ErrorGroups.report(session, plan(plan), 10);
+                            assertThat(session.sampledShare()).isOne();
+                            return errors;
+                        });
+
+        assertThat(report.groups()).hasSize(groups).noneMatch(ErrorReport.Group::estimated);
+        assertThat(report)
+                .isEqualTo(SHOP.ask(session -> ErrorGroups.report(session, plan(plan), 10)));
+    }
+
+    @Test
+    void eachErrorHasItsTrueCountAndOutcome() throws Exception {
+        assertThat(limited(session -> ErrorGroups.report(session, ALL, 10)).groups())
+                .extracting(
+                        ErrorReport.Group::message,
+                        ErrorReport.Group::failed,
+                        ErrorReport.Group::handled)
+                .containsExactlyInAnyOrder(
+                        tuple("sold out", 200L, 0L),
+                        tuple("books differ", 12L, 0L),
+                        tuple("expired", 4L, 0L),
+                        tuple("miss", 0L, 40L));
+    }
+
+    @Test
+    void errorsThatExceedTheMemoryOfTheirOwnPlanAreReadWithAllTraces() throws Exception {
+        SpanSource outage =
+                new SpanSource()
+                        .withRandomIds(new Random(1))
+                        .add(START, 20_000, server("web", 1).failing("down"))
+                        .inBlocks(_ -> 0)
+                        .withAnswerBytes(4 << 20);
+
+        limited(
+                outage,
+                SpanSource.PRESENT,
+                session -> {
+                    FilteredTraces traces = FilteredTraces.of(session, ALL, 10, Kind.ERROR);
+                    assertThat(traces.withAllErrors().readPlan())
+                            .isEqualTo(traces.unlimited().readPlan());
+                    assertThat(traces.errors().traces()).isEqualTo(20_000);
+                    return null;
+                });
+    }
+
+    @Test
+    void theShareFollowsFromTheMatchesOfTheFilter() throws Exception {
+        assertThat(shareOf(ALL)).isEqualTo(1.0 / 16);
+        assertThat(shareOf(plan("free"))).isEqualTo(1.0 / 4);
+        assertThat(shareOf(plan("trial"))).isOne();
+        RequestReport narrow = limited(session -> Requests.count(session, plan("trial"), 10));
+        assertThat(narrow.requests()).isEqualTo(104);
+        assertThat(narrow.estimated()).isEmpty();
+    }
+
+    private static double shareOf(DiagnosisFilter filter) throws Exception {
+        return limited(
+                session -> FilteredTraces.of(session, filter, 10).readPlan().window().share());
+    }
+
+    @Test
+    void theMapHasEveryRareEdgeAndExactFailures() throws Exception {
+        ServiceMap map = map(SHOP, SpanSource.PRESENT, ALL);
+
+        assertThat(map.edges())
+                .extracting(Edge::to, Edge::failed)
+                .containsExactlyInAnyOrder(
+                        tuple("service:stock", 216L),
+                        tuple("service:cache", 40L),
+                        tuple("service:archive", 0L),
+                        tuple("service:audit", 0L),
+                        tuple("service:mailer", 0L),
+                        tuple("external:bank.example", 0L));
+        assertThat(map.edges().getFirst().calls()).isCloseTo(6_316, withinPercentage(15));
+        assertThat(map.edges().stream().skip(2).map(Edge::calls)).containsExactly(2L, 1L, 1L, 1L);
+        assertThat(map.edges()).allMatch(edge -> edge.estimated() && edge.unanswered() == 0);
+        assertThat(map.nodes())
+                .filteredOn(node -> node.name().equals("web"))
+                .extracting(ServiceMap.Node::failed)
+                .containsExactly(216L);
+        assertThat(map.warnings()).isEmpty();
+    }
+
+    @Test
+    void theMapOfAFilterIsNotSampled() throws Exception {
+        assertThat(map(SHOP, SpanSource.PRESENT, plan("gold")).edges())
+                .extracting(Edge::calls, Edge::failed, Edge::estimated)
+                .containsExactly(tuple(4_212L, 212L, false), tuple(40L, 40L, false));
+    }
+
+    @Test
+    void theMapShowsStoppedCallsButNotRareOnesThatOnlyPause() throws Exception {
+        SpanSource source = new SpanSource().withRandomIds(new Random(1));
+        source.add(START, 6_000, server("web", 1, call("db.example")));
+        // The sample has some of these, each of which then stands for 16 calls.
+        for (int rare = 0; rare < 40; rare++) {
+            source.add(START, 2, server("web", 1, call("rare" + rare, server("rare" + rare, 1))));
+        }
+        source.add(START + 60, 6_000, server("web", 1).failing("cannot connect")).inBlocks(_ -> 0);
+
+        ServiceMap map = map(source, SpanSource.PRESENT, ALL);
+
+        assertThat(map.edges())
+                .hasSize(41)
+                .filteredOn(Edge::stopped)
+                .extracting(Edge::to)
+                .containsExactly("external:db.example");
+    }
+
+    @Test
+    void theMapWaitsForTheSpansOfANewCalleeButKeepsARareExternalServer() throws Exception {
+        SpanSource source = new SpanSource().withRandomIds(new Random(1));
+        source.add(START, 6_000, server("web", 1))
+                .add(START, 1, server("web", 1, call("bank.example")));
+        for (int i = 0; i < 60; i++) {
+            source.add(START + 110, 1, server("web", 1, call("late"), call("bank.example")));
+        }
+
+        ServiceMap map = map(source.inBlocks(_ -> 0), START + 120, ALL);
+
+        assertThat(map.edges())
+                .extracting(Edge::to, Edge::calls)
+                .containsExactly(tuple("external:bank.example", 61L));
+    }
+
+    @ParameterizedTest
+    @CsvSource({",", "gold,"})
+    void changesFindARareNewErrorAndNothingElse(String plan) throws Exception {
+        DiagnosisFilter current = plan(plan).during(START + 60, START + 119);
+        DiagnosisFilter baseline = plan(plan).during(START, START + 59);
+        Question<ChangeReport> changes =
+                session -> SpanSource.changes(session, current, baseline, true);
+        SpanSource source = new SpanSource().withRandomIds(new Random(1));
+        Call ledger = server("ledger", 1).with("plan", "gold");
+        for (long minute : new long[] {START, START + 60}) {
+            source.add(minute, 4_000, server("web", 1, call("ledger", ledger)))
+                    .add(minute, 40, order("gold", "sold out"));
+        }
+        source.add(
+                        START + 60,
+                        25,
+                        server(
+                                        "web",
+                                        1,
+                                        call("ledger", ledger.failing("books differ"))
+                                                .failing("500"))
+                                .failing("500"))
+                .inBlocks(_ -> 0);
+
+        ChangeReport report = limited(source, SpanSource.PRESENT, changes);
+
+        assertThat(report.findings())
+                .extracting(ChangeReport.Finding::kind, ChangeReport.Finding::message)
+                .containsExactly(tuple("errors", "books differ"));
+    }
+}
