@@ -29,6 +29,7 @@ record MarketPages(
 
     private static final List<String> PAGES =
             List.of("Search", "Errors", "Changes", "Explore", "Map");
+    private static final String SERVICE_PAGE = "Service";
     private static final String WHO_IS_AFFECTED = "Who is affected";
 
     /** Opens each page on the last few seconds, so that the server's code is compiled. */
@@ -41,7 +42,8 @@ record MarketPages(
     }
 
     /**
-     * Opens each page with each filter on the last so many seconds; returns how many were wrong.
+     * Opens each page with each filter, and then a service's page, on the last so many seconds.
+     * Returns how many were wrong.
      */
     int measure(long seconds) throws IOException, InterruptedException {
         int faults = 0;
@@ -66,6 +68,9 @@ record MarketPages(
                     browser.leave();
                 }
             }
+            double cpu = cpuSeconds.getAsDouble();
+            List<Exchange> opened = open(browser, SERVICE_PAGE, MarketFilter.NONE, seconds);
+            faults += report(SERVICE_PAGE, MarketFilter.SERVICE, opened, cpu);
         }
         return faults;
     }
@@ -81,6 +86,9 @@ record MarketPages(
         String view =
                 "?tenant=%s&p=%s&since=%ds"
                         .formatted(DaysOfTraces.TENANT, page.toLowerCase(Locale.ROOT), since);
+        if (page.equals(SERVICE_PAGE)) {
+            view += "&service=" + Marketplace.SERVICE;
+        }
         String query = URLEncoder.encode(filter.query, StandardCharsets.UTF_8);
         return browser.open(
                 api.address("/ui/" + view + (query.isEmpty() ? "" : "&q=" + query)), end);

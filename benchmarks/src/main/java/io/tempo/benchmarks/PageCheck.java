@@ -142,7 +142,9 @@ final class PageCheck {
         compare(
                 Sum.ROOTS_BY_OUTCOME,
                 Map.of("ok", answer.path("requests").asDouble() - failed, "failed", failed),
-                isEstimate(answer) ? Set.of("ok", "failed") : Set.of());
+                !isEstimate(answer)
+                        ? Set.of()
+                        : isLimited(answer) ? Set.of("ok") : Set.of("ok", "failed"));
     }
 
     private void checkErrors(JsonNode answer) {
@@ -216,8 +218,13 @@ final class PageCheck {
                 real.stream().filter(name -> !calls.containsKey(name)).forEach(estimated::add);
             }
             compare(Sum.CALLS_BY_EDGE, calls, estimated);
-            compare(Sum.FAILED_CALLS_BY_EDGE, failed, estimated);
+            compare(Sum.FAILED_CALLS_BY_EDGE, failed, isLimited(answer) ? Set.of() : estimated);
         }
+    }
+
+    /** Whether the page's limit on traces has applied, which must leave failures exact. */
+    private static boolean isLimited(JsonNode answer) {
+        return answer.has("sampledShare");
     }
 
     private static boolean isEstimate(JsonNode figures) {

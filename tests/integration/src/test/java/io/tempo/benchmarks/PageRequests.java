@@ -25,8 +25,12 @@ import java.util.function.Consumer;
  * a browser. They follow {@code tempo-ui/src/main/ui/views}, and must be changed with it.
  *
  * @param start of the pages' time range, in unix seconds like {@code end}
+ * @param maxTraces the budget of the pages
  */
-record PageRequests(Marketplace market, MarketFilter filter, long start, long end) {
+record PageRequests(Marketplace market, MarketFilter filter, long start, long end, long maxTraces) {
+
+    /** As in the UI. */
+    static final long MAX_TRACES = 1_000_000;
 
     private static final String ENTRY_SPANS =
             "(kind = server || kind = consumer || (nestedSetParent < 0 && kind != client))";
@@ -37,6 +41,9 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
     private static final String QUANTILES = "quantile_over_time(duration, .5, .95, .99)";
     private static final String INCIDENTS =
             "/api/incidents?attributes=false&quick=true&shared=true&";
+    private static final String DATABASE_CALLS =
+            "kind = client && (span.db.system.name != nil || span.db.system != nil ||"
+                + " span.jdbc.datasource.driver != nil)";
     private static final int SEARCH_LIMIT = 50;
 
     Map<String, Consumer<Api>> byPage() {
@@ -45,7 +52,7 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
         pages.put("page Errors, " + filter.label, this::errors);
         pages.put("page Changes, " + filter.label, this::changes);
         pages.put("page Explore, " + filter.label, this::explore);
-        pages.put("page Map, " + filter.label, api -> map(api, spans()));
+        pages.put("page Map, " + filter.label, this::map);
         if (filter == MarketFilter.SERVICE) {
             pages.put("page Service", this::service);
         }
@@ -109,17 +116,27 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
         }
     }
 
-    private JsonNode map(Api api, String incidentsQuery) {
-        JsonNode map = get(api, "/api/map?shared=true&", spans());
-        get(api, INCIDENTS, incidentsQuery);
-        return map;
+    private void map(Api api) {
+        get(api, "/api/map?shared=true&", spans());
+        get(api, INCIDENTS, spans());
     }
 
     /** It looks for incidents in all traces. */
     private void service(Api api) {
         explore(api);
         get(api, "/api/errors?shared=true&step=1&", spans());
-        JsonNode map = map(api, "");
+        JsonNode counts =
+                get(
+                        api,
+                        "/api/metrics/query?",
+                        "{ "
+                                + ENTRY_SPANS
+                                + " } | count_over_time() by (resource.service.name) with"
+                                + " (join=false)");
+        long served = counts.findValues("value").stream().mapToLong(JsonNode::asLong).sum();
+        boolean isLarge = served > maxTraces;
+        JsonNode map = get(api, "/api/map?shared=true&", isLarge ? "{ }" : spans());
+        get(api, INCIDENTS, "");
         Map<String, JsonNode> nodes = new LinkedHashMap<>();
         map.path("nodes").forEach(node -> nodes.put(node.path("id").asText(), node));
         StringJoiner calls = new StringJoiner(" || ");
@@ -134,7 +151,9 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
             }
         }
         if (calls.length() > 0) {
-            String queries = filter.query.replace("}", "&& (" + calls + ") } | ");
+            String queries =
+                    filter.query.replace(
+                            "}", "&& (" + (isLarge ? DATABASE_CALLS : calls) + ") } | ");
             String by = " by (" + SERVICE + ", span:operation";
             String hints = ") with (exemplars=false, join=false)";
             // PageCheck knows the totals of requests, not those of queries.
@@ -184,7 +203,8 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
     }
 
     private JsonNode get(Api api, String uri) {
-        Response response = api.apply(uri);
+        Response response =
+                api.apply(uri.contains("shared=true") ? uri + "&maxTraces=" + maxTraces : uri);
         Exchange exchange =
                 new Exchange(
                         URI.create(uri),

@@ -30,7 +30,13 @@ public record Workload(
 
     public static final Duration LENGTH = Duration.ofMinutes(1);
 
+    /** Begins the names of the pages whose budget is lower than the workload's traces. */
+    public static final String LIMITED = "limited ";
+
     private static final long SECONDS = LENGTH.toSeconds();
+
+    /** A minute at 200 spans per second has about 800 traces. */
+    private static final long LOW_MAX_TRACES = 600;
 
     /** An OTLP request, and the time from which it may be sent. */
     public record Export(byte[] body, int spans, Instant due) {}
@@ -64,7 +70,19 @@ public record Workload(
             queries.put(query.name(), api -> query.check().accept(complete(api, query.uri())));
         }
         for (MarketFilter filter : MarketFilter.values()) {
-            queries.putAll(new PageRequests(market, filter, first, end).byPage());
+            queries.putAll(
+                    new PageRequests(market, filter, first, end, PageRequests.MAX_TRACES).byPage());
+        }
+        // The merchant's traces are within any budget.
+        for (MarketFilter filter : List.of(MarketFilter.NONE, MarketFilter.SERVICE)) {
+            new PageRequests(market, filter, first, end, LOW_MAX_TRACES)
+                    .byPage()
+                    .forEach(
+                            (name, page) ->
+                                    queries.put(
+                                            "%s%s, %d spans/s"
+                                                    .formatted(LIMITED, name, spansPerSecond),
+                                            page));
         }
         return new Workload("narrow", start, exports(requests.stream()), queries);
     }

@@ -113,10 +113,12 @@ public final class Measurement {
                     scenario.ingest();
                 }
                 measureNarrow(Mode.MONOLITHIC, ALL_QUERIES, figures);
+                measureLimitedPages(Mode.MONOLITHIC, figures);
             }
             case MICROSERVICES -> {
                 warmUp(Mode.MICROSERVICES, ALL_QUERIES);
                 measureNarrow(Mode.MICROSERVICES, ALL_QUERIES, figures);
+                measureLimitedPages(Mode.MICROSERVICES, figures);
             }
             case GENERATED_BLOCKS -> GeneratedBlocks.measure(figures);
             case REGRESSIONS -> {
@@ -140,7 +142,7 @@ public final class Measurement {
             scenario.ingestRest();
             // A page runs nearly the same code with each filter.
             small.queries().keySet().stream()
-                    .filter(name -> !name.matches("page .*, a (service|merchant)"))
+                    .filter(name -> !name.matches(".*page .*, a (service|merchant).*"))
                     .limit(queries)
                     .forEach(scenario::warmUp);
         }
@@ -154,6 +156,21 @@ public final class Measurement {
             scenario.ingestRest();
             narrow.queries().keySet().stream().limit(queries).forEach(scenario::query);
         }
+    }
+
+    /** Measures the limited pages on three times the traces, which shows what still grows. */
+    private static void measureLimitedPages(Mode mode, Figures figures) throws IOException {
+        Workload larger = Workload.narrow(Scenario.START, 600);
+        Figures all = new Figures();
+        try (Scenario scenario = new Scenario(mode, larger, all)) {
+            scenario.ingest();
+            all.values().clear();
+            scenario.ingestRest();
+            larger.queries().keySet().stream()
+                    .filter(name -> name.startsWith(Workload.LIMITED))
+                    .forEach(scenario::query);
+        }
+        figures.values().putAll(all.values());
     }
 
     private static final class Loader extends InterceptingLoader {

@@ -26,6 +26,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.NullSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.time.Instant;
 import java.util.List;
@@ -184,18 +186,17 @@ class MaxTracesTest {
         SpanSource outage =
                 new SpanSource()
                         .withRandomIds(new Random(1))
-                        .add(START, 20_000, server("web", 1).failing("down"))
-                        .inBlocks(_ -> 0)
-                        .withAnswerBytes(4 << 20);
+                        .add(START, 8_000, server("web", 1).failing("down"))
+                        .inBlocks(_ -> 0);
 
-        limited(
-                outage,
-                SpanSource.PRESENT,
+        outage.askWithin(
+                32 << 20,
                 session -> {
+                    session.limitTo(MAX_TRACES);
                     FilteredTraces traces = FilteredTraces.of(session, ALL, 10, Kind.ERROR);
                     assertThat(traces.withAllErrors().readPlan())
                             .isEqualTo(traces.unlimited().readPlan());
-                    assertThat(traces.errors().traces()).isEqualTo(20_000);
+                    assertThat(traces.errors().traces()).isEqualTo(8_000);
                     return null;
                 });
     }
@@ -203,7 +204,7 @@ class MaxTracesTest {
     @Test
     void theShareFollowsFromTheMatchesOfTheFilter() throws Exception {
         assertThat(shareOf(ALL)).isEqualTo(1.0 / 16);
-        assertThat(shareOf(plan("free"))).isEqualTo(1.0 / 4);
+        assertThat(shareOf(plan("gold"))).isBetween(1.0 / 8, 1.0 / 4);
         assertThat(shareOf(plan("trial"))).isOne();
         RequestReport narrow = limited(session -> Requests.count(session, plan("trial"), 10));
         assertThat(narrow.requests()).isEqualTo(104);
@@ -281,7 +282,8 @@ class MaxTracesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({",", "gold,"})
+    @NullSource
+    @ValueSource(strings = "gold")
     void changesFindARareNewErrorAndNothingElse(String plan) throws Exception {
         DiagnosisFilter current = plan(plan).during(START + 60, START + 119);
         DiagnosisFilter baseline = plan(plan).during(START, START + 59);

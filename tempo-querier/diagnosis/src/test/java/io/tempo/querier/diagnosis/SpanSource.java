@@ -3,17 +3,21 @@ package io.tempo.querier.diagnosis;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.opentelemetry.proto.trace.v1.Status;
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.memory.MemoryPool;
+import io.tempo.querier.TestQueriers;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
 import io.tempo.querier.diagnosis.changes.Changes;
 import io.tempo.querier.diagnosis.map.MapBuilder;
 import io.tempo.querier.diagnosis.map.ServiceMap;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
+import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.frontend.IndexKit;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.TraceColumns;
@@ -200,6 +204,17 @@ public final class SpanSource {
     SpanSource withAnswerBytes(long bytes) {
         answerBytes = bytes;
         return this;
+    }
+
+    /** As {@link #ask}, in a server with this much memory for all queries. */
+    <T> T askWithin(long poolBytes, Question<T> question) throws IOException, InterruptedException {
+        Instant now = ask(DiagnosisSession::now);
+        MemoryPool pool = new MemoryPool(poolBytes, poolBytes / 8, new SimpleMeterRegistry());
+        try (IndexKit.Server server = kit.new Server(pool.queries(), TestQueriers.scheduler())) {
+            return server.frontend.diagnose(
+                    FrontendKit.query(),
+                    queries -> question.of(new DiagnosisSession(queries, now, limits, false)));
+        }
     }
 
     /** Passes each job of the following questions to a listener, on any thread. */
