@@ -20,6 +20,11 @@ export function Title({ incident }: { incident: Incident }) {
   );
 }
 
+/** The server's figure of an incident of errors does not say what it measures. */
+export function figureOf({ kind, figure }: Incident): string {
+  return kind === 'errors' || kind === 'failing' ? `error rate ${figure}` : figure;
+}
+
 export function factsOf(incident: Incident): string[] {
   const { release, occurrences, firstStartUnixMs } = incident;
   return [
@@ -31,7 +36,7 @@ export function factsOf(incident: Incident): string[] {
 
 /** An incident in two lines, as a link to its page. */
 export function IncidentCard({ incident, view }: { incident: Incident; view: View }) {
-  const { harm, figure, cause, severity } = incident;
+  const { harm, cause, severity } = incident;
   const isOver = !incident.ongoing && !incident.withoutTraffic;
   const title = titleOf(incident);
   const message = cause && !title.endsWith('”') && shortened(cause.message, 60);
@@ -41,7 +46,7 @@ export function IncidentCard({ incident, view }: { incident: Incident; view: Vie
         <Title incident={incident} />
       </b>{' '}
       <small>{visible([severity, ...factsOf(incident)].join(' · '))}</small>
-      <span>{visible([harm, figure, message].filter(Boolean).join(' · '))}</span>
+      <span>{visible([harm, figureOf(incident), message].filter(Boolean).join(' · '))}</span>
     </a>
   );
 }

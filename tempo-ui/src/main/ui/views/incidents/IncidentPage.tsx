@@ -6,7 +6,7 @@ import type { Unit } from '../../api/metrics';
 import { search as searchTraces, type SearchAnswer } from '../../api/search';
 import { visible } from '../../api/values';
 import { Chart } from '../../parts/Chart';
-import { factsOf, Title, titleOf } from '../../parts/IncidentCard';
+import { factsOf, figureOf, Title, titleOf } from '../../parts/IncidentCard';
 import { changesLink, periodOf, rangeOfIncident } from '../../parts/incidents';
 import { Loading, Problem, Warnings } from '../../parts/Parts';
 import { serviceLink } from '../../parts/services';
@@ -78,7 +78,7 @@ export function IncidentPage({ view }: { view: View }) {
         {!incident.ongoing && Date.now() - incident.endUnixMs < DAY_MILLIS && (
           <Recurrence incident={incident} view={view} />
         )}
-        <p>{visible(`${incident.harm} · ${incident.figure}`)}</p>
+        <p>{visible(`${incident.harm} · ${figureOf(incident)}`)}</p>
         {incident.consequences.map((text) => (
           <p class="hint">{visible(text)}</p>
         ))}

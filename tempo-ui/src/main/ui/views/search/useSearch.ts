@@ -17,6 +17,8 @@ import { isArriving, startMillis } from './Results';
 const KNOWN = ['name', 'resource.service.name', 'status'];
 /** The characters that a row shows of a value in which words were found. */
 const EXCERPT = 80;
+/** With more traces than this still arriving, the traffic is steady. */
+const FEW_ARRIVING = 5;
 /** To fill a list with requests, no more traces than this are read. */
 const MOST_TRACES = 2000;
 /** The traces that *Show more* adds. */
@@ -170,11 +172,12 @@ export function useSearch(
     const idsOf = ({ traces = [] }: SearchAnswer) => traces.map(({ traceID }) => traceID).join();
     const applies = !signal.aborted && isWanted();
     if (applies) {
-      // A new range repeats the counts above the list. With much traffic they are costly, and follow the clock.
+      // A new range repeats the counts above the list. With steady traffic they only follow the clock.
+      const isSteady = list.settled || (list.answer.nextPage && (list.answer.traces ?? []).filter(isArriving).length > FEW_ARRIVING);
       setState((old) => ({
         ...old,
         ...list,
-        range: list.settled || idsOf(old.answer) === idsOf(list.answer) ? old.range : range,
+        range: isSteady || idsOf(old.answer) === idsOf(list.answer) ? old.range : range,
       }));
     }
     return applies;
