@@ -5,6 +5,7 @@ import static io.tempo.querier.diagnosis.SpanSource.Call.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.querier.diagnosis.SpanSource.Call;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
 import io.tempo.querier.diagnosis.changes.Changes;
@@ -133,10 +134,18 @@ class TwoRunsTest {
     void aRareErrorAmongManyRequestsIsNoFinding() throws Exception {
         SpanSource source =
                 new SpanSource()
-                        .add(BEFORE, 5001, PAGE)
-                        .add(NOW, 5001, PAGE)
+                        .add(BEFORE, 101, PAGE)
+                        .add(NOW, 101, PAGE)
                         .add(NOW, 1, PAGE.failing("reset by peer"));
         assertThat(changes(source, true).findings()).isEmpty();
+    }
+
+    @Test
+    void theRunsOfAJobDoNotCountAsManyRequests() throws Exception {
+        Call job = PAGE.named("job").with(span -> span.setKind(SpanKind.SPAN_KIND_INTERNAL));
+        SpanSource source = runs(thrice(page(1)), thrice(page(26)));
+        source.add(BEFORE, 200, job).add(NOW, 200, job);
+        assertThat(changes(source, true).findings()).hasSize(1);
     }
 
     @Test

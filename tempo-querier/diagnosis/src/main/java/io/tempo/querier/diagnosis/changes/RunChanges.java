@@ -24,8 +24,11 @@ import java.util.stream.IntStream;
  */
 final class RunChanges {
 
-    /** Among more traces than this, a rare error is in only one of two runs by chance. */
-    static final int MAX_TRACES = 5000;
+    /** Among more requests than this, a rare error is in only one of two runs by chance. */
+    private static final int MAX_REQUESTS = 100;
+
+    /** The same limit for all traces, which include those of frequent jobs. */
+    private static final int MAX_TRACES = 5000;
 
     /** A single request cannot show that a number of calls is constant. */
     private static final int MIN_REQUESTS = 2;
@@ -43,6 +46,16 @@ final class RunChanges {
                         .forEach(call -> known.add(errorOf(new NodeCalls(request, call))));
             }
         }
+    }
+
+    /** Returns whether a run has so few requests that a developer may have sent them. */
+    static boolean isSmall(SampledRequests run) {
+        double requests =
+                SampledRequests.withoutBackground(run.traces()).stream()
+                        .filter(one -> !one.details().request().getInternal())
+                        .mapToDouble(WeightedTrace::weight)
+                        .sum();
+        return requests <= MAX_REQUESTS && run.storedTraces() <= MAX_TRACES;
     }
 
     private static Failure errorOf(NodeCalls calls) {

@@ -264,6 +264,7 @@ public final class CallTreeBuilder {
         TraceRequest.Builder request =
                 TraceRequest.newBuilder()
                         .setBackground(trace.isBackground())
+                        .setInternal(top.isRoot() && top.kind() == SpanKind.INTERNAL)
                         .setIncomplete(!isComplete)
                         .setStartTimeUnixNano(tops.isEmpty() ? start : tops.getFirst().startNanos)
                         .setDurationNanos(tops.isEmpty() ? 0 : tops.getFirst().durationNanos)
