@@ -173,7 +173,8 @@ export function useSearch(
     const applies = !signal.aborted && isWanted();
     if (applies) {
       // A new range repeats the counts above the list. With steady traffic they only follow the clock.
-      const isSteady = list.settled || (list.answer.nextPage && (list.answer.traces ?? []).filter(isArriving).length > FEW_ARRIVING);
+      const isSteady =
+        list.settled || (list.answer.nextPage && (list.answer.traces ?? []).filter(isArriving).length > FEW_ARRIVING);
       setState((old) => ({
         ...old,
         ...list,

@@ -188,7 +188,8 @@ final class OwnServerTest {
         JsonNode found =
                 client.json(
                         "/api/search?since=1h&q=" + TestTempo.encode(meant.path("query").asText()));
-        assertThat(found.path("traces").findValuesAsText("traceID")).containsExactly(JOB, FIXED, SLOW);
+        assertThat(found.path("traces").findValuesAsText("traceID"))
+                .containsExactly(JOB, FIXED, SLOW);
     }
 
     @Test
