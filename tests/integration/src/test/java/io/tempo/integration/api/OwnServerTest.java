@@ -67,7 +67,7 @@ final class OwnServerTest {
         sendJob();
     }
 
-    /** The newest trace is a scheduled job, which calls a server of its own. */
+    /** The newest trace is a scheduled job, which checks the health of a server. */
     private static void sendJob() throws Exception {
         long start = (System.currentTimeMillis() - 20_000) * MILLISECOND;
         ScopeSpans.Builder spans = ScopeSpans.newBuilder();
@@ -78,7 +78,7 @@ final class OwnServerTest {
                         .setKind(Span.SpanKind.SPAN_KIND_INTERNAL));
         spans.addSpans(
                 span(JOB, 2, start, 5)
-                        .setName("POST /mail")
+                        .setName("GET /healthz")
                         .setKind(Span.SpanKind.SPAN_KIND_SERVER)
                         .setParentSpanId(spanId(1)));
         ResourceSpans.Builder resource = ResourceSpans.newBuilder().addScopeSpans(spans);
@@ -188,8 +188,7 @@ final class OwnServerTest {
         JsonNode found =
                 client.json(
                         "/api/search?since=1h&q=" + TestTempo.encode(meant.path("query").asText()));
-        assertThat(found.path("traces").findValuesAsText("traceID"))
-                .containsExactly(JOB, FIXED, SLOW);
+        assertThat(found.path("traces").findValuesAsText("traceID")).containsExactly(FIXED, SLOW);
     }
 
     @Test
