@@ -1,5 +1,5 @@
 import type { Range } from '../state/range';
-import { askJson } from './client';
+import { askDiagnosis } from './diagnosis';
 import type { Example, Impact, Sample } from './errors';
 import { sharing } from './settled';
 
@@ -13,6 +13,8 @@ export interface Side {
 export interface Sides {
   current: Side;
   baseline: Side;
+  /** Whether they are two runs of an application, between which a few requests show a change. */
+  areRuns?: boolean;
 }
 
 export interface Finding {
@@ -109,12 +111,13 @@ export interface ChangedAttributes extends Pick<Changes, 'values' | 'warnings'> 
 
 /** Compares two sides, without their attributes. */
 export function changesOf(sides: Sides, signal: AbortSignal): Promise<Changes> {
-  return askJson('api/changes', { ...parametersOf(sides), attributes: 'false', quick: 'true' }, signal);
+  const runs = sides.areRuns ? 'true' : undefined;
+  return askDiagnosis('api/changes', { ...parametersOf(sides), runs, attributes: 'false', quick: 'true' }, signal);
 }
 
 /** Reads the attributes for a comparison of two sides. */
 export function changedAttributesOf(sides: Sides, plan: string, signal: AbortSignal): Promise<ChangedAttributes> {
-  return askJson('api/changes/attributes', { ...parametersOf(sides), plan }, signal);
+  return askDiagnosis('api/changes/attributes', { ...parametersOf(sides), plan }, signal);
 }
 
 function parametersOf({ current, baseline }: Sides) {

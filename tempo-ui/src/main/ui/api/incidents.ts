@@ -1,6 +1,6 @@
 import type { Range } from '../state/range';
 import type { Changes } from './changes';
-import { askJson } from './client';
+import { askDiagnosis } from './diagnosis';
 import type { Example } from './errors';
 import { sharing } from './settled';
 
@@ -38,7 +38,7 @@ export interface Incident {
   /** One of the affected spans. */
   example: Example | null;
   /** The version of the affected spans, if that was new. */
-  release: { version: string } | null;
+  release: { version: string; previous: string; startUnixMs: number } | null;
   /** Other changes that belong to the same fault. */
   consequences: string[];
   /** The times, in unix seconds, for which `/api/changes` has its figures. */
@@ -76,7 +76,7 @@ export function incidentsOf(
   options: { changes?: boolean; quick?: boolean } = {},
 ): Promise<Incidents> {
   const [changes, quick] = [options.changes, options.quick].map((wanted) => (wanted ? 'true' : undefined));
-  return askJson(
+  return askDiagnosis(
     'api/incidents',
     { q, start: range.start, end: range.end, attributes: 'false', changes, quick, ...sharing() },
     signal,

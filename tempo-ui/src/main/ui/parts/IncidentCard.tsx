@@ -9,6 +9,22 @@ export function titleOf({ title, startUnixMs }: Incident): string {
   return title.replace(/(?<= since )[\d:]+ UTC$/, time(startUnixMs));
 }
 
+/** The title of an incident, with the statement of an N+1 query in monospace. */
+export function Title({ incident }: { incident: Incident }) {
+  const [, words = titleOf(incident), statement] = /^(.* N\+1 query: )(.*)$/.exec(incident.title) ?? [];
+  return (
+    <>
+      {visible(words)}
+      {statement && <code>{visible(statement)}</code>}
+    </>
+  );
+}
+
+/** The server's figure of an incident of errors does not say what it measures. */
+export function figureOf({ kind, figure }: Incident): string {
+  return kind === 'errors' || kind === 'failing' ? `error rate ${figure}` : figure;
+}
+
 export function factsOf(incident: Incident): string[] {
   const { release, occurrences, firstStartUnixMs } = incident;
   return [
@@ -20,14 +36,17 @@ export function factsOf(incident: Incident): string[] {
 
 /** An incident in two lines, as a link to its page. */
 export function IncidentCard({ incident, view }: { incident: Incident; view: View }) {
-  const { harm, figure, cause, severity } = incident;
+  const { harm, cause, severity } = incident;
   const isOver = !incident.ongoing && !incident.withoutTraffic;
   const title = titleOf(incident);
   const message = cause && !title.endsWith('”') && shortened(cause.message, 60);
   return (
     <a class={`incident ${severity}${isOver ? ' ended' : ''}`} href={incidentLink(incident, view)}>
-      <b>{visible(title)}</b> <small>{visible([severity, ...factsOf(incident)].join(' · '))}</small>
-      <span>{visible([harm, figure, message].filter(Boolean).join(' · '))}</span>
+      <b>
+        <Title incident={incident} />
+      </b>{' '}
+      <small>{visible([severity, ...factsOf(incident)].join(' · '))}</small>
+      <span>{visible([harm, figureOf(incident), message].filter(Boolean).join(' · '))}</span>
     </a>
   );
 }

@@ -33,7 +33,7 @@ class Screenshots {
             browser.open(tempo.address("/"));
             browser.see(".summary", "failed");
             browser.see(".release", "");
-            browser.see(".incidents", "more calls");
+            browser.see(".incidents", "N+1 query");
             save(browser, "search.png");
             browser.click(".incident", "The bank did not answer");
             browser.see(".open-incident .stack", "");
@@ -68,7 +68,7 @@ class Screenshots {
             browser.click(".found .cause", "INSERT INTO order_lines");
             browser.theme("dark");
             browser.see(".details", "Span");
-            browser.see(".row.match", "INSERT order_lines");
+            browser.see(".row.match", "INSERT INTO order_lines");
             browser.see(".row .about", "qty=0");
             save(browser, "trace.png");
         }

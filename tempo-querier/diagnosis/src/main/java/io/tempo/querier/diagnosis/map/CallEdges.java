@@ -44,6 +44,7 @@ final class CallEdges {
     private final DiagnosisFilter traces;
 
     private final Callees callees = new Callees();
+    private final MergedDatabases databases = new MergedDatabases();
 
     private record Ends(String from, String to) {}
 
@@ -55,6 +56,7 @@ final class CallEdges {
     List<Edge> find(List<CallGroup> calls, long nowSeconds) throws InterruptedException {
         List<CallGroup> groups = new ArrayList<>(calls);
         callees.learn(groups);
+        databases.learn(groups, source, traces);
         var failed = groups.stream().filter(group -> group.outcome() == SpanOutcome.FAILED);
         if (failed.anyMatch(group -> isExternal(group) || group.lacksDatabase())) {
             lookBack();
@@ -89,6 +91,7 @@ final class CallEdges {
     private Set<Ends> stopped(Map<Ends, List<CallGroup>> edges, long nowSeconds)
             throws InterruptedException {
         Set<Ends> stopped = new HashSet<>();
+        Map<Ends, List<CallGroup>> counted = source.filteredTraces().isLimited() ? null : edges;
         for (Outage outage :
                 Outage.ongoingIn(source.filteredTraces(), nowSeconds - ARRIVING_SECONDS)) {
             List<CallGroup> since = source.callsSince(outage.startSeconds());
@@ -98,9 +101,15 @@ final class CallEdges {
                 continue;
             }
             for (Ends ends : Sets.difference(edges.keySet(), byEnds(since).keySet())) {
-                if (ends.from().equals(Node.serviceId(outage.service()))
-                        && edges.get(ends).stream().noneMatch(CallGroup::isFolded)
-                        && outage.misses(count(edges.get(ends), _ -> true))) {
+                if (!ends.from().equals(Node.serviceId(outage.service()))
+                        || edges.get(ends).stream().anyMatch(CallGroup::isFolded)) {
+                    continue;
+                }
+                if (counted == null) {
+                    // One sampled call stands for many, and would make a rare edge look stopped.
+                    counted = byEnds(source.callsSince(traces.startSeconds()));
+                }
+                if (outage.misses(count(counted.getOrDefault(ends, List.of()), _ -> true))) {
                     stopped.add(ends);
                 }
             }
@@ -133,7 +142,7 @@ final class CallEdges {
         doubtful.removeIf(ends -> !edges.get(ends).stream().allMatch(mayArrive));
         if (doubtful.isEmpty()
                 || start >= traces.endSeconds()
-                || !source.filteredTraces().isExact()) {
+                || !source.filteredTraces().isExactUnlessLimited()) {
             return 0;
         }
         Map<Ends, List<CallGroup>> newest = byEnds(source.callsSince(start));
@@ -165,7 +174,8 @@ final class CallEdges {
         }
         CallTarget target = callees.targetOf(group);
         String name = target.name().isEmpty() ? target.rpcService() : target.name();
-        return Node.id(target.kind(), name.isEmpty() ? "unknown" : name);
+        return Node.id(
+                target.kind(), name.isEmpty() ? "unknown" : databases.nameOf(group.caller(), name));
     }
 
     private Edge edge(Ends ends, List<CallGroup> groups, boolean stopped)

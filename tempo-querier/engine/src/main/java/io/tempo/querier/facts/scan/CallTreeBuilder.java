@@ -264,6 +264,7 @@ public final class CallTreeBuilder {
         TraceRequest.Builder request =
                 TraceRequest.newBuilder()
                         .setBackground(trace.isBackground())
+                        .setInternal(top.isRoot() && top.kind() == SpanKind.INTERNAL)
                         .setIncomplete(!isComplete)
                         .setStartTimeUnixNano(tops.isEmpty() ? start : tops.getFirst().startNanos)
                         .setDurationNanos(tops.isEmpty() ? 0 : tops.getFirst().durationNanos)
@@ -301,6 +302,7 @@ public final class CallTreeBuilder {
         return TraceCause.newBuilder()
                 .setSpanID(HexFormat.of().toHexDigits(error.spanId()))
                 .setMessage(error.message())
+                .setExceptionType(error.type().fields().getExceptionType())
                 .setLacksRoute(error.type().fields().getLacksRoute())
                 .build();
     }
