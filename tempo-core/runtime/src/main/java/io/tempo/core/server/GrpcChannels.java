@@ -3,6 +3,8 @@ package io.tempo.core.server;
 import com.linecorp.armeria.client.ClientFactory;
 import com.linecorp.armeria.client.ClientFactoryBuilder;
 import com.linecorp.armeria.client.Endpoint;
+import com.linecorp.armeria.client.endpoint.DynamicEndpointGroup;
+import com.linecorp.armeria.client.endpoint.EndpointGroup;
 import com.linecorp.armeria.client.grpc.GrpcClientBuilder;
 import com.linecorp.armeria.client.grpc.GrpcClients;
 import com.linecorp.armeria.common.Scheme;
@@ -16,8 +18,6 @@ import io.tempo.core.config.GrpcClientConfig;
 import io.tempo.core.tls.ClientTls;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.time.Duration;
 
 /**
@@ -78,14 +78,14 @@ public final class GrpcChannels implements AutoCloseable {
     }
 
     /**
-     * A client of one server; cheap, as clients share connections.
+     * A client of one server; cheap, as clients share connections. A host without an address is
+     * looked up for each call, which fails as unavailable if the host is not found.
      *
      * @param server where it is; with TLS, its certificate must be for the host's name even where
      *     the address is given, or for {@code tls_server_name}
      * @param stub the generated class
-     * @throws UnknownHostException if the host has to be looked up here and is not found
      */
-    public <T> T client(Endpoint server, Class<T> stub) throws UnknownHostException {
+    public <T> T client(Endpoint server, Class<T> stub) {
         SessionProtocol protocol = config.tlsEnabled() ? SessionProtocol.H2 : SessionProtocol.H2C;
         GrpcClientBuilder builder =
                 GrpcClients.builder(
@@ -103,16 +103,13 @@ public final class GrpcChannels implements AutoCloseable {
     }
 
     /** The server under the name that its certificate must have. */
-    private Endpoint named(Endpoint server) throws UnknownHostException {
+    private EndpointGroup named(Endpoint server) {
         String name = config.tls().tlsServerName();
-        if (!config.tlsEnabled() || name.isEmpty()) {
-            return server;
-        }
-        String address = server.ipAddr();
-        if (address == null) {
-            address = InetAddress.getByName(server.host()).getHostAddress();
-        }
-        return Endpoint.of(name, server.port()).withIpAddr(address);
+        Endpoint named =
+                config.tlsEnabled() && !name.isEmpty() ? Endpoint.of(name, server.port()) : server;
+        return server.hasIpAddr()
+                ? named.withIpAddr(server.ipAddr())
+                : new DynamicEndpointGroup(_ -> new HostLookup(server.host(), named));
     }
 
     /**

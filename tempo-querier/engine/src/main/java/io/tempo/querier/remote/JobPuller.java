@@ -20,7 +20,6 @@ import io.tempo.querier.job.JobRunner;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -92,7 +91,7 @@ public final class JobPuller implements AutoCloseable {
                 try {
                     next.open();
                     wasUp = next.awaitEnd();
-                } catch (IOException | RuntimeException e) {
+                } catch (RuntimeException e) {
                     next.onError(e);
                 }
                 failures = wasUp ? 1 : failures + 1;
@@ -150,7 +149,7 @@ public final class JobPuller implements AutoCloseable {
         private boolean last;
         private boolean ended;
 
-        void open() throws IOException {
+        void open() {
             StreamObserver<QuerierMessage> stream =
                     channels.client(settings.frontend(), JobsGrpc.JobsStub.class).pull(this);
             synchronized (this) {

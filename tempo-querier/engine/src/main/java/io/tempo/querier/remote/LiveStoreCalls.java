@@ -17,7 +17,6 @@ import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SplitJobException;
 import io.tempo.querier.job.Task;
 
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -126,7 +125,7 @@ final class LiveStoreCalls implements AutoCloseable {
                 waiting.add(call);
                 call.future.addListener(() -> ended.add(call), Runnable::run);
                 return;
-            } catch (IOException | RuntimeException e) {
+            } catch (RuntimeException e) {
                 unreachable(member, e.toString());
             }
         }

@@ -174,8 +174,7 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
     }
 
     /** Asks a live-store. */
-    ListenableFuture<RecentJobOutcome> call(LiveStoreMember member, RecentJob message)
-            throws IOException {
+    ListenableFuture<RecentJobOutcome> call(LiveStoreMember member, RecentJob message) {
         RecentJobsGrpc.RecentJobsFutureStub stub = stubs.get(member.address());
         if (stub == null) {
             stub =
@@ -195,7 +194,7 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
     /** A live-store could not be reached, or took too long. */
     void unreachable(LiveStoreMember member, String reason) {
         log.info("live-store {} does not answer: {}", member, reason);
-        // Its name may be looked up anew then.
+        // It may be gone for good.
         stubs.remove(member.address());
         avoid(member);
         ownersDoubtful.run();

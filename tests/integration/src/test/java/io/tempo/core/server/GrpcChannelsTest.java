@@ -7,6 +7,7 @@ import com.linecorp.armeria.client.Endpoint;
 import com.linecorp.armeria.common.TlsKeyPair;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
+import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.grpc.GrpcService;
 
 import io.grpc.Status;
@@ -18,6 +19,7 @@ import io.tempo.core.jobs.JobFailed;
 import io.tempo.core.jobs.RecentJob;
 import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.jobs.RecentJobsGrpc;
+import io.tempo.core.testing.ChildJvm;
 import io.tempo.core.testing.TestCertificates;
 import io.tempo.core.testing.TestServers;
 
@@ -26,11 +28,16 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.Security;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,11 +68,14 @@ class GrpcChannelsTest {
         }
     }
 
-    /** Answers with as many letters as the question's floor says. */
+    /** Answers with as many letters as the question's floor says; for 0, with its address. */
     private static final class Echo extends RecentJobsGrpc.RecentJobsImplBase {
         @Override
         public void run(RecentJob job, StreamObserver<RecentJobOutcome> caller) {
-            String text = "x".repeat((int) job.getFloorNanos());
+            String text =
+                    job.getFloorNanos() == 0
+                            ? ServiceRequestContext.current().localAddress().getAddress().getHostAddress()
+                            : "x".repeat((int) job.getFloorNanos());
             caller.onNext(
                     RecentJobOutcome.newBuilder()
                             .setFailed(JobFailed.newBuilder().setMessage(text))
@@ -99,16 +109,44 @@ class GrpcChannelsTest {
     }
 
     private GrpcChannels channels(String... settings) throws IOException {
-        GrpcChannels channels =
-                GrpcChannels.of(
-                        "live_store_client.grpc_client_config",
-                        ConfigLoader.fromYaml(
-                                        "live_store_client: {grpc_client_config: {%s}}"
-                                                .formatted(String.join(", ", settings)))
-                                .liveStoreClient()
-                                .grpcClientConfig());
+        GrpcChannels channels = configured(String.join(", ", settings));
         open.add(channels);
         return channels;
+    }
+
+    private static GrpcChannels configured(String settings) throws IOException {
+        return GrpcChannels.of(
+                "live_store_client.grpc_client_config",
+                ConfigLoader.fromYaml(
+                                "live_store_client: {grpc_client_config: {%s}}".formatted(settings))
+                        .liveStoreClient()
+                        .grpcClientConfig());
+    }
+
+    /** Changes the address of a name between the calls of one client, and prints who answers. */
+    static final class MovingName {
+        public static void main(String[] arguments) throws IOException {
+            Security.setProperty("networkaddress.cache.ttl", "0");
+            Security.setProperty("networkaddress.cache.negative.ttl", "0");
+            Path hosts = Path.of(System.getProperty("jdk.net.hosts.file"));
+            var client =
+                    configured(arguments[1])
+                            .client(
+                                    Endpoint.of("pod.test", Integer.parseInt(arguments[0])),
+                                    RecentJobsGrpc.RecentJobsBlockingStub.class);
+            List<String> answers = new ArrayList<>();
+            for (String line : List.of("127.0.0.1 pod.test", "", "127.0.0.2 pod.test")) {
+                Files.writeString(hosts, line);
+                try {
+                    answers.add(
+                            client.run(RecentJob.getDefaultInstance()).getFailed().getMessage());
+                } catch (StatusRuntimeException e) {
+                    answers.add(e.getStatus().getCode().name());
+                }
+            }
+            System.out.println(answers);
+            Runtime.getRuntime().halt(0);
+        }
     }
 
     private static int ask(GrpcChannels channels, Endpoint where, int letters) throws IOException {
@@ -141,6 +179,24 @@ class GrpcChannelsTest {
         assertThat(ask(channels(), localhost(plain()), 7)).isEqualTo(7);
         assertThat(ask(channels("grpc_compression: gzip"), localhost(plain()), 70_000))
                 .isEqualTo(70_000);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "needs the address 127.0.0.2")
+    void aClientFollowsANameToItsNewAddress(boolean tlsServerName) {
+        int port = tlsServerName ? tls(ClientAuth.NONE) : start(Server.builder().http(0));
+        String settings =
+                "tls_enabled: %s, tls_server_name: live-store.test, tls_ca_path: %s"
+                        .formatted(tlsServerName, server.certificate());
+        try (ChildJvm caller =
+                ChildJvm.of(MovingName.class, String.valueOf(port), settings)
+                        .options(
+                                "-Djdk.net.hosts.file=" + folder.resolve(port + ".hosts"))
+                        .start(folder.resolve(port + ".log"))) {
+            caller.awaitEnd();
+            assertThat(caller.output()).contains("[127.0.0.1, UNAVAILABLE, 127.0.0.2]");
+        }
     }
 
     @Test

@@ -145,8 +145,6 @@ final class PeerLink {
         if (closed) {
             return;
         }
-        // A host name may resolve to another address by now.
-        stubs.clear();
         ping().whenComplete(
                         (runs, failure) -> {
                             if (failure == null && runs) {

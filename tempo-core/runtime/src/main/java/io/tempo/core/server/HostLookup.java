@@ -1,0 +1,48 @@
+package io.tempo.core.server;
+
+import com.linecorp.armeria.client.ClientRequestContext;
+import com.linecorp.armeria.client.Endpoint;
+import com.linecorp.armeria.client.endpoint.EndpointSelector;
+
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+
+/**
+ * Looks a host up for each call, through the JVM, which caches addresses for {@code
+ * networkaddress.cache.ttl}. Armeria's resolver keeps an address for its record's TTL, and so would
+ * dial the old address of a pod that has been replaced.
+ *
+ * @param server gives the port, and the name that the server's certificate must have
+ */
+record HostLookup(String host, Endpoint server) implements EndpointSelector {
+
+    /** A lookup blocks, and callers may be event loops. */
+    private static final Executor THREADS =
+            Executors.newCachedThreadPool(
+                    Thread.ofPlatform().name("lookup-", 0).daemon().factory());
+
+    @Override
+    public Endpoint selectNow(ClientRequestContext call) {
+        return null; // Armeria then calls select.
+    }
+
+    @Override
+    @SuppressWarnings("deprecation") // It is the method that a selector must implement.
+    public CompletableFuture<Endpoint> select(
+            ClientRequestContext call, ScheduledExecutorService timer, long timeoutMillis) {
+        return CompletableFuture.supplyAsync(this::lookUp, THREADS);
+    }
+
+    private Endpoint lookUp() {
+        try {
+            return server.withIpAddr(InetAddress.getByName(host).getHostAddress());
+        } catch (UnknownHostException e) {
+            throw new CompletionException(e);
+        }
+    }
+}
