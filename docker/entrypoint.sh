@@ -3,6 +3,14 @@
 set -ef
 jar=/usr/share/tempo/tempo.jar
 
+# The health check runs beside the server, which has taken the ports of JMX and agents. It needs only the options for TLS.
+case " $* " in *" -health "* | *" --health "* | *"-health=true "*)
+    tls=$(printf '%s\n' "$JAVA_TOOL_OPTIONS $JDK_JAVA_OPTIONS $_JAVA_OPTIONS" \
+        | grep -oE -e "-Djavax\.net\.ssl\.(\"[^\"]*\"|'[^']*'|[^[:space:]\"'])+" || true)
+    unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
+    [ -z "$tls" ] || export JAVA_TOOL_OPTIONS="$tls"
+esac
+
 # Without a limit these files, of cgroup version 2 and 1, hold "max" or a number of 19 digits.
 groups=/sys/fs/cgroup
 own_group=$groups$(sed -n 's/^0:://p' /proc/self/cgroup)

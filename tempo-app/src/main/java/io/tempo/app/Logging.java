@@ -44,6 +44,12 @@ final class Logging {
                         : new LogfmtFormatter());
         Logger root = Logger.getLogger("");
         root.setLevel(level);
+        // A JMX agent starts the JDK's own log manager, which has added a handler.
+        for (Handler other : root.getHandlers()) {
+            if (other instanceof ConsoleHandler) {
+                root.removeHandler(other);
+            }
+        }
         root.addHandler(handler);
         // Removing the handlers has also cleared the levels.
         quietLibraries();

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipal;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -24,6 +25,9 @@ final class ClassArchive {
 
     /** Archives of other jars that are kept, since several versions may be in use. */
     private static final int MAX_OTHERS = 2;
+
+    /** On Linux, this folder belongs to the user of the process. */
+    private static final Path PROCESS = Path.of("/proc/self");
 
     private ClassArchive() {}
 
@@ -79,9 +83,14 @@ final class ClassArchive {
 
     /** An archive is code, so root must not take one from the user who called sudo. */
     private static boolean isOwn(Path path) throws IOException {
-        String owner = Files.getOwner(path).getName();
+        UserPrincipal owner = Files.getOwner(path);
+        // This compares user IDs, since systemd's dynamic users may have no name.
+        if (Files.exists(PROCESS) && owner.equals(Files.getOwner(PROCESS))) {
+            return true;
+        }
         // Windows puts the domain before the name.
-        return owner.substring(owner.indexOf('\\') + 1).equals(System.getProperty("user.name"));
+        String name = owner.getName();
+        return name.substring(name.indexOf('\\') + 1).equals(System.getProperty("user.name"));
     }
 
     private static boolean isOwnFile(Path file) throws IOException {

@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -14,6 +17,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 
+@Isolated
 final class ClassArchiveTest {
 
     @TempDir private Path folder;
@@ -65,6 +69,17 @@ final class ClassArchiveTest {
         options("a.jar", folder);
 
         assertThat(archive).doesNotExist();
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void userWithoutANameOwnsItsArchive() throws IOException {
+        String name = System.setProperty("user.name", "?");
+        try {
+            assertThat(options("a.jar", folder)).contains("-XX:+AutoCreateSharedArchive");
+        } finally {
+            System.setProperty("user.name", name);
+        }
     }
 
     @Test

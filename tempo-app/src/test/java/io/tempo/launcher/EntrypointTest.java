@@ -24,6 +24,7 @@ final class EntrypointTest {
         String script =
                 """
                 #!/bin/sh
+                case "$*" in *Main\\ -health) echo "inherited: $JAVA_TOOL_OPTIONS$JDK_JAVA_OPTIONS" ;; esac
                 case "$*" in *ImageOptions*) ;; *) exec printf '%%s\\n' "$@" ;; esac
                 while [ "$1" != io.tempo.launcher.ImageOptions ]; do shift; done
                 exec '%s/bin/java' -cp '%s' "$@"
@@ -64,6 +65,17 @@ final class EntrypointTest {
         assertThat(start(Map.of()))
                 .anyMatch(option -> option.matches("-XX:\\+Use(G1|Parallel)GC"))
                 .endsWith("io.tempo.app.Main");
+    }
+
+    @Test
+    void theHealthCheckInheritsOnlyTheOptionsForTls() throws IOException {
+        Map<String, String> environment =
+                Map.of(
+                        "JAVA_TOOL_OPTIONS", "-Dcom.sun.management.jmxremote.port=9010",
+                        "JDK_JAVA_OPTIONS", "-Djavax.net.ssl.trustStore='/a b' -javaagent:a.jar");
+        assertThat(start(environment, "-health"))
+                .startsWith("inherited: -Djavax.net.ssl.trustStore='/a b'")
+                .endsWith("io.tempo.app.Main", "-health");
     }
 
     /** Maven refuses to build any of them if one is missing. */
