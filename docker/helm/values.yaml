@@ -5,7 +5,7 @@ mode: single
 # An upgrade that changes the mode or the storage backend is refused with the steps to take first.
 # After these, confirm it with the new pair, such as peers/s3.
 confirmChange: ""
-# Runs -config.verify in a job before each upgrade, so that a mistake replaces no pod.
+# Runs -config.verify in a job for each workload before an upgrade, so that a mistake replaces no pod.
 verifyConfig: true
 
 image:
@@ -91,3 +91,6 @@ monitoring:
   dashboard: false     # a ConfigMap for Grafana's sidecar
   labels: {}           # by which your Prometheus selects monitors and rules
   tokenSecret: ""      # with config.auth: a secret whose key "token" may read the metrics
+  # With config.server.http_tls_config: the PodMonitor's tlsConfig, such as serverName and ca.
+  # If it is empty, Prometheus does not verify the certificate.
+  tlsConfig: {}

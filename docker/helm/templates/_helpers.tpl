@@ -9,6 +9,22 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/component: {{ eq (first .).Values.mode "components" | ternary (last .) "all" }}
 {{- end }}
 
+{{/* The values of this mode's workloads by name, with the defaults, as JSON. */}}
+{{- define "tempo.workloads" -}}
+{{- /* The pod of mode single can become the first replica of mode peers, so both have the same name and volume. */}}
+{{- $named := .Values.components }}
+{{- if eq .Values.mode "single" }}
+  {{- $named = dict "all" (merge (dict "replicas" 1) .Values.single) }}
+{{- else if eq .Values.mode "peers" }}
+  {{- $named = dict "all" .Values.peers }}
+{{- end }}
+{{- $workloads := dict }}
+{{- range $name, $own := $named }}
+  {{- $_ := set $workloads $name (mergeOverwrite (deepCopy $.Values.defaults) $own) }}
+{{- end }}
+{{- toJson $workloads }}
+{{- end }}
+
 {{/* The names of the workloads of live-stores that have pods, as JSON. */}}
 {{- define "tempo.zones" -}}
 {{- $zones := list }}
@@ -107,6 +123,16 @@ backend_worker:
 {{- $unit := regexFind "[A-Za-z]*$" (toString .) }}
 {{- $factor := get $units $unit | required (printf "persistence.size is %v, expected a size such as 20Gi" .) }}
 {{- mulf (trimSuffix $unit (toString .)) $factor | int64 }}
+{{- end }}
+
+{{/* The thousandths of a CPU in a quantity such as 2 or 250m. */}}
+{{- define "tempo.millicpus" -}}
+{{- mulf (trimSuffix "m" (toString .)) (hasSuffix "m" (toString .) | ternary 1 1000) | int64 }}
+{{- end }}
+
+{{/* The scheme of the port http. */}}
+{{- define "tempo.scheme" -}}
+{{- dig "server" "http_tls_config" "cert_file" "" .Values.config | empty | ternary "http" "https" }}
 {{- end }}
 
 {{/* The ports of all receivers that have an endpoint. */}}

@@ -1,4 +1,4 @@
-{{/* What the workloads and the job that verifies the configuration share. Each takes the root context and the pod's values. */}}
+{{/* What the workloads and the jobs that verify the configuration share. Unless noted, each takes the root context and the pod's values. */}}
 
 {{- define "tempo.podSpec" -}}
 {{- $root := first . }}
@@ -10,6 +10,16 @@ enableServiceLinks: false
 securityContext: {{ $root.Values.podSecurityContext | default $former | toJson }}
 nodeSelector: {{ toJson $pod.nodeSelector }}
 tolerations: {{ toJson $pod.tolerations }}
+{{- end }}
+
+{{/* The arguments of a workload's server, as a list in YAML. Takes the workload's name. */}}
+{{- define "tempo.args" -}}
+- -target={{ regexReplaceAll "-zone-.*" . "" }}
+- -config.file=/etc/tempo/tempo.yaml
+- -config.expand-env
+{{- if hasPrefix "live-store" . }}
+- -live-store.instance-availability-zone={{ trimPrefix "live-store-" . }}
+{{- end }}
 {{- end }}
 
 {{- define "tempo.container" -}}

@@ -1,7 +1,18 @@
+{{- /* Helm 3 refuses a rollback to a ConfigMap that exists but is not in the current revision, so each revision has the earlier ones. */}}
+{{- $configs := dict }}
+{{- range include "tempo.installedConfigMaps" . | fromJsonArray }}
+  {{- $own := eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .) $.Release.Name }}
+  {{- if and $own (regexMatch "^-[0-9a-f]{10}$" (trimPrefix $.Release.Name .metadata.name)) }}
+    {{- $_ := set $configs .metadata.name (dig "data" "tempo.yaml" "" .) }}
+  {{- end }}
+{{- end }}
+{{- $_ := set $configs (include "tempo.configName" .) (printf "%s\n" (include "tempo.config" .)) }}
+{{- range $name, $config := $configs }}
+---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "tempo.configName" . }}
+  name: {{ $name }}
   labels: {{- include "tempo.labels" $ | nindent 4 }}
   # Pods that are held, or not yet replaced, still mount an earlier one.
   annotations:
@@ -10,10 +21,10 @@ metadata:
     # Argo CD would otherwise report the earlier ones as out of sync.
     argocd.argoproj.io/compare-options: IgnoreExtraneous
 data:
-  tempo.yaml: |
-    {{- include "tempo.config" . | nindent 4 }}
+  {{- dict "tempo.yaml" $config | toYaml | nindent 2 }}
+{{- end }}
 ---
-# What is installed, for the checks of the next upgrade.
+# What was last applied, for the checks of the next upgrade.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,3 +1,14 @@
+{{- define "tempo.scrapeAccess" }}
+{{- if eq (include "tempo.scheme" .) "https" }}
+scheme: https
+{{- /* Prometheus connects to a pod's address, which a certificate does not name. */}}
+tlsConfig: {{ .Values.monitoring.tlsConfig | default (dict "insecureSkipVerify" true) | toJson }}
+{{- end }}
+{{- with .Values.monitoring.tokenSecret }}
+authorization: {credentials: {name: {{ . }}, key: token}}
+{{- end }}
+{{- end }}
+
 {{- if .Values.monitoring.podMonitor }}
 ---
 apiVersion: monitoring.coreos.com/v1
@@ -11,13 +22,9 @@ spec:
     matchLabels: {{- include "tempo.labels" $ | nindent 6 }}
   podMetricsEndpoints:
     - port: http
-      {{- with .Values.monitoring.tokenSecret }}
-      authorization: {credentials: {name: {{ . }}, key: token}}
-      {{- end }}
+      {{- include "tempo.scrapeAccess" . | trim | nindent 6 }}
     - port: http
-      {{- with .Values.monitoring.tokenSecret }}
-      authorization: {credentials: {name: {{ . }}, key: token}}
-      {{- end }}
+      {{- include "tempo.scrapeAccess" . | trim | nindent 6 }}
       path: /generator/metrics
       honorLabels: true    # keeps job and instance of the services
       relabelings:

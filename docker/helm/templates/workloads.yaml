@@ -1,10 +1,3 @@
-{{- /* The pod of mode single can become the first replica of mode peers, so both have the same name and volume. */}}
-{{- $workloads := .Values.components }}
-{{- if eq .Values.mode "single" }}
-  {{- $workloads = dict "all" (merge (dict "replicas" 1) .Values.single) }}
-{{- else if eq .Values.mode "peers" }}
-  {{- $workloads = dict "all" .Values.peers }}
-{{- end }}
 {{- $heldZones := list }}
 {{- range include "tempo.zones" . | fromJsonArray }}
   {{- if (mergeOverwrite (deepCopy $.Values.defaults) (get $.Values.components .)).hold }}
@@ -12,8 +5,7 @@
   {{- end }}
 {{- end }}
 {{- $targets := list }}
-{{- range $name, $own := $workloads }}
-{{- $pod := mergeOverwrite (deepCopy $.Values.defaults) $own }}
+{{- range $name, $pod := include "tempo.workloads" . | fromJson }}
 {{- $target := regexReplaceAll "-zone-.*" $name "" }}
 {{- $targets = append $targets $target }}
 {{- $ofTarget := include "tempo.selector" (list $ $target) | fromYaml }}
@@ -30,6 +22,9 @@
   {{- fail (printf "%s cannot be autoscaled: a removed live-store keeps its partitions for minutes, which hides recent spans if the other zone shrinks too. Set components.%s.autoscaled to false and change its replicas, or set config.live_store.remove_owner_on_shutdown to true" $name $name) }}
 {{- end }}
 {{- $cpu := $pod.cpu | default (eq $target "all" | ternary "1" "250m") }}
+{{- if and $pod.cpuLimit (gt (include "tempo.millicpus" $cpu | int) (include "tempo.millicpus" $pod.cpuLimit | int)) }}
+  {{- fail (printf "%s requests %v of cpu, more than its cpuLimit of %v: lower cpu, or raise cpuLimit" $name $cpu $pod.cpuLimit) }}
+{{- end }}
 {{- $memory := $pod.memory | default (eq $target "all" | ternary "2Gi" "1Gi") }}
 {{- $scratch := $pod.ephemeralStorage }}
 {{- if eq (toString $scratch) "" }}
@@ -89,13 +84,7 @@ spec:
       containers:
         - name: tempo
           {{- include "tempo.container" (list $ $pod) | nindent 10 }}
-          args:
-            - -target={{ $target }}
-            - -config.file=/etc/tempo/tempo.yaml
-            - -config.expand-env
-            {{- if eq $target "live-store" }}
-            - -live-store.instance-availability-zone={{ trimPrefix "live-store-" $name }}
-            {{- end }}
+          args: {{- include "tempo.args" $name | nindent 12 }}
           ports:
             - {name: http, containerPort: 3200}
             - {name: grpc, containerPort: 9095}
@@ -103,9 +92,13 @@ spec:
             - {name: otlp-grpc, containerPort: 4317}
             - {name: otlp-http, containerPort: 4318}
             {{- end }}
-          {{- $scheme := dig "server" "http_tls_config" "cert_file" "" $.Values.config | empty | ternary "HTTP" "HTTPS" }}
+          {{- $scheme := include "tempo.scheme" $ | upper }}
           readinessProbe:
             httpGet: {path: /ready, port: http, scheme: {{ $scheme }}}
+            {{- if eq $target "live-store" }}
+            {{- /* Once the pod is ready, the other zone may be evicted. The cluster's DNS serves the pod's old address for up to 30 seconds. */}}
+            initialDelaySeconds: 40
+            {{- end }}
             periodSeconds: 5
             timeoutSeconds: 5
           # Not /ready: a restart does not bring Kafka or the bucket back.

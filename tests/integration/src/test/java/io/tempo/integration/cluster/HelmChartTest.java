@@ -47,6 +47,8 @@ import java.util.stream.Stream;
 @FullSuite
 class HelmChartTest {
 
+    private static final String PEERS = "mode: peers\nconfig: {storage: {trace: {backend: s3}}}\n";
+
     @TempDir private Path folder;
 
     /** By kind and name: {@code Service/t}. */
@@ -230,22 +232,16 @@ class HelmChartTest {
     @Test
     void anUpgradeThatWouldDoHarmIsRefusedWithItsSteps() throws Exception {
         render("");
-        installed(
-                Map.of(
-                        "config",
-                        objects.get("ConfigMap/t"),
-                        "workload",
-                        objects.get("StatefulSet/t-all")));
-        String peers = "mode: peers\nconfig: {storage: {trace: {backend: s3}}}\n";
+        installRendered();
 
-        assertThatThrownBy(() -> render(peers))
+        assertThatThrownBy(() -> render(PEERS))
                 .hasMessageContainingAll(
                         "--replicas=0", "copy the blocks", "confirmChange=peers/s3");
         assertThatThrownBy(() -> render("persistence: {size: 40Gi}"))
                 .hasMessageContaining("--cascade=orphan");
         assertThatThrownBy(() -> render("persistance: {size: 40Gi}"))
                 .hasMessageContaining("persistance");
-        render(peers + "confirmChange: peers/s3");
+        render(PEERS + "confirmChange: peers/s3");
         assertThat(pods).hasSize(3);
     }
 
@@ -260,6 +256,142 @@ class HelmChartTest {
                         .isEqualTo(key.equals("log_level") ? 0 : 1);
             }
         }
+    }
+
+    @Test
+    void eachWorkloadWithPodsIsVerifiedWithItsOwnSettings() throws Exception {
+        renderComponents(
+                """
+                distributor: {cpuLimit: 2, env: [{name: CERT, value: a.pem}]},
+                querier: {replicas: 0, autoscaled: true, cpu: 10m, cpuLimit: 50m},
+                metrics-generator: {replicas: 0}
+                """);
+
+        assertThat(objects.keySet()).filteredOn(name -> name.startsWith("Job/")).hasSize(8);
+        assertThat(objects).doesNotContainKey("Job/t-verify-metrics-generator");
+        JsonNode distributor = objects.get("Job/t-verify-distributor");
+        assertThat(distributor.findValue("args").toString())
+                .contains("-target=distributor", "-config.verify");
+        assertThat(distributor.findValue("env").findValuesAsText("name")).contains("CERT");
+        assertThat(distributor.findValue("limits").get("cpu").asText()).isEqualTo("2");
+        assertThat(objects.get("Job/t-verify-querier").findValuesAsText("cpu"))
+                .containsExactly("50m", "50m");
+    }
+
+    @Test
+    void aCpuLimitBelowTheRequestIsRefused() throws Exception {
+        assertThatThrownBy(() -> render("single: {cpuLimit: 500m}"))
+                .hasMessageContaining("all requests 1 of cpu, more than its cpuLimit of 500m");
+        render("single: {cpu: 500m, cpuLimit: 0.5}");
+        assertThat(pods).hasSize(1);
+    }
+
+    @Test
+    void aLiveStoreIsNotReadyWhileItsOldAddressMayBeCached() throws Exception {
+        renderComponents("");
+
+        JsonNode probe = objects.get("StatefulSet/t-live-store-zone-b").findValue("readinessProbe");
+        assertThat(probe.path("initialDelaySeconds").asInt()).isGreaterThan(30);
+        assertThat(objects.get("Deployment/t-querier").findValues("initialDelaySeconds")).isEmpty();
+    }
+
+    @Test
+    void thePodMonitorUsesTlsIfTheServerDoes() throws Exception {
+        render("monitoring: {podMonitor: true}");
+        assertThat(objects.get("PodMonitor/t").findValues("scheme")).isEmpty();
+
+        String tls = "config: {server: {http_tls_config: {cert_file: a, key_file: b}}}\n";
+        render(tls + "monitoring: {podMonitor: true}");
+        assertThat(objects.get("PodMonitor/t").findValuesAsText("scheme"))
+                .containsExactly("https", "https");
+        assertThat(objects.get("PodMonitor/t").findValues("insecureSkipVerify")).hasSize(2);
+
+        render(tls + "monitoring: {podMonitor: true, tokenSecret: s, tlsConfig: {serverName: a}}");
+        assertThat(objects.get("PodMonitor/t").findValuesAsText("serverName"))
+                .containsExactly("a", "a");
+        assertThat(objects.get("PodMonitor/t").findValues("insecureSkipVerify")).isEmpty();
+        assertThat(objects.get("PodMonitor/t").findValues("authorization")).hasSize(2);
+    }
+
+    @Test
+    void aRevisionHasTheConfigurationsOfEarlierOnes() throws Exception {
+        render("");
+        Pod earlier = pods.getFirst();
+        String text = config(earlier);
+        String name = earlier.template.findValue("configMap").get("name").asText();
+        installed(
+                Map.of(),
+                List.of(
+                        configMap(name, "t", text),
+                        configMap("t-0123456789", "other", text),
+                        configMap("t-dashboard", "t", text)));
+
+        render("config: {server: {log_level: warn}}");
+
+        assertThat(config(earlier)).isEqualTo(text);
+        assertThat(config(pods.getFirst())).contains("log_level: warn");
+        assertThat(objects).doesNotContainKeys("ConfigMap/t-0123456789", "ConfigMap/t-dashboard");
+    }
+
+    private static Map<String, ?> configMap(String name, String release, String text) {
+        return Map.of(
+                "metadata",
+                Map.of("name", name, "annotations", Map.of("meta.helm.sh/release-name", release)),
+                "data",
+                Map.of("tempo.yaml", text));
+    }
+
+    @Test
+    void everyChangeOfTheVolumesIsRefusedWithItsSteps() throws Exception {
+        render(PEERS);
+        installRendered();
+
+        assertThatThrownBy(() -> render(PEERS + "persistence: {enabled: false}"))
+                .hasMessageContainingAll("enabled to false", "--cascade=orphan", "keep the claims");
+        assertThatThrownBy(() -> render(PEERS + "persistence: {storageClass: fast}"))
+                .hasMessageContainingAll("storageClass from \"\" to \"fast\"", "--cascade=orphan");
+        assertThatThrownBy(() -> render(PEERS + "persistence: {size: 10Gi}"))
+                .hasMessageContaining("--cascade=orphan")
+                .hasMessageNotContaining("patch pvc");
+        render(PEERS + "persistence: {size: 20480Mi}");
+    }
+
+    @Test
+    void aChangeOfModeAndVolumesNamesAllStepsAtOnce() throws Exception {
+        render("");
+        installRendered();
+        String peers = PEERS + "persistence: {enabled: false}\n";
+
+        assertThatThrownBy(() -> render(peers))
+                .hasMessageMatching(
+                        "(?s).*--replicas=0.*copy the blocks.*delete statefulset.*confirmChange.*");
+        assertThatThrownBy(() -> render(peers + "confirmChange: peers/s3"))
+                .hasMessageContaining("delete statefulset");
+    }
+
+    @Test
+    void blocksOfAPodWithoutAVolumeAreCopiedBeforeItStops() throws Exception {
+        render("persistence: {enabled: false}");
+        installRendered();
+
+        assertThatThrownBy(() -> render(PEERS))
+                .hasMessageMatching("(?s).*stop the senders.* cp t-all-0:.*--replicas=0.*");
+        assertThatThrownBy(() -> render(""))
+                .hasMessageMatching("(?s).* cp t-all-0:.*delete pod t-all-0.*restore the blocks.*");
+    }
+
+    @Test
+    void theFormerValuesInstallAfterAnUpgradeThatFailedHalfway() throws Exception {
+        render(PEERS);
+        JsonNode recorded = objects.get("ConfigMap/t");
+        render("");
+        Map<String, ?> mounted = Map.of("data", Map.of("tempo.yaml", config(pods.getFirst())));
+        JsonNode workload = objects.get("StatefulSet/t-all");
+        installed(Map.of("config", recorded, "mounted", List.of(mounted), "workload", workload));
+
+        render("");
+        assertThat(pods).hasSize(1);
+        assertThatThrownBy(() -> render(PEERS)).hasMessageContaining("single/local to peers/s3");
     }
 
     @Test
@@ -281,8 +413,21 @@ class HelmChartTest {
         }
     }
 
-    /** Continues with a copy of the chart that finds these objects in place of a cluster's. */
+    private void installRendered() throws IOException {
+        installed(
+                Map.of(
+                        "config",
+                        objects.get("ConfigMap/t"),
+                        "workload",
+                        objects.get("StatefulSet/t-all")));
+    }
+
     private void installed(Map<String, ?> found) throws IOException {
+        installed(found, List.of());
+    }
+
+    /** Continues with a copy of the chart that finds these objects in place of a cluster's. */
+    private void installed(Map<String, ?> found, List<?> configMaps) throws IOException {
         Path copy = folder.resolve("chart");
         try (Stream<Path> files = Files.walk(chart)) {
             for (Path file : files.toList()) {
@@ -291,8 +436,13 @@ class HelmChartTest {
         }
         Files.writeString(
                 copy.resolve("templates/_installed.tpl"),
-                "{{ define `tempo.installed` }} %s {{ end }}"
-                        .formatted(Json.MAPPER.writeValueAsString(found)));
+                """
+                {{ define `tempo.installed` }} %s {{ end }}
+                {{ define `tempo.installedConfigMaps` }} %s {{ end }}
+                """
+                        .formatted(
+                                Json.MAPPER.writeValueAsString(found),
+                                Json.MAPPER.writeValueAsString(configMaps)));
         chart = copy;
     }
 
