@@ -395,6 +395,7 @@ final class Shell implements AutoCloseable {
     @Override
     public void close() {
         readiness.stopping();
+        gate.drainConnections();
         boolean hasStarted = server.state() != Readiness.State.STARTING;
         if (server.state() == Readiness.State.RUNNING && !failure.isDone()) {
             try {

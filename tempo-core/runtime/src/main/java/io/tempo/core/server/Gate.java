@@ -67,6 +67,7 @@ public final class Gate implements DecoratingHttpServiceFunction {
     private final RequestOrigins origins;
     private final MeterRegistry metrics;
     private final List<Server> servers = new CopyOnWriteArrayList<>();
+    private volatile boolean draining;
 
     /** A gate that counts its refusals in the registry. */
     public Gate(Rules rules, MeterRegistry metrics) {
@@ -95,6 +96,14 @@ public final class Gate implements DecoratingHttpServiceFunction {
     /** The servers with this gate that have started: all listeners of a process. */
     public List<Server> servers() {
         return List.copyOf(servers);
+    }
+
+    /**
+     * From now on, closes a client's connection after its next response. A load balancer of
+     * connections, such as a Kubernetes service, can only then move the client to another instance.
+     */
+    public void drainConnections() {
+        draining = true;
     }
 
     /** The registry of the process that this gate guards. */
@@ -144,6 +153,9 @@ public final class Gate implements DecoratingHttpServiceFunction {
     HttpResponse admit(
             Access access, HttpService service, ServiceRequestContext ctx, HttpRequest request)
             throws Exception {
+        if (draining && access != Access.INTERNAL) {
+            var _ = ctx.initiateConnectionShutdown();
+        }
         RequestHeaders headers = request.headers();
         try {
             checkOrigin(access, ctx, headers);
