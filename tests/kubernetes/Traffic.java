@@ -87,6 +87,7 @@ final class Traffic {
     }
 
     public static void main(String[] arguments) throws Exception {
+        System.setProperty("jdk.httpclient.allowRestrictedHeaders", "connection");
         Traffic traffic =
                 new Traffic(arguments[0], Duration.ofSeconds(Long.parseLong(arguments[1])));
         traffic.run();
@@ -332,7 +333,11 @@ final class Traffic {
     }
 
     private static HttpRequest.Builder request(String url) {
-        return HttpRequest.newBuilder(URI.create(url)).timeout(Duration.ofMinutes(1));
+        // Grafana keeps its connections. Releases up to 0.10 fail requests on these as they stop.
+        boolean keepAlive = Files.exists(Path.of("/tmp/upgraded"));
+        return HttpRequest.newBuilder(URI.create(url))
+                .header("Connection", keepAlive ? "keep-alive" : "close")
+                .timeout(Duration.ofMinutes(1));
     }
 
     private static String status(HttpResponse<String> response) {
