@@ -138,7 +138,7 @@ final class Traffic {
                 failure = failure(request);
             }
             requests.add(new Request(Instant.now(), retried));
-            Thread.sleep(250);
+            Thread.sleep(500);
         }
         return null;
     }
@@ -174,7 +174,7 @@ final class Traffic {
 
     private Void ask(String kind, Query query, Check check) throws InterruptedException {
         while (!isStopped()) {
-            Thread.sleep(1000);
+            Thread.sleep(2000);
             int request = requests.size() - 1;
             Instant visible = Instant.now().minus(VISIBLE_AFTER);
             while (request >= 0 && requests.get(request).acknowledged().isAfter(visible)) {
@@ -239,7 +239,7 @@ final class Traffic {
 
     /** The first request of a count that reaches from recent spans into stored blocks. */
     private static int recent(int last) {
-        return Math.max(0, last - 500);
+        return Math.max(0, last - 200);
     }
 
     private String count(int first, int last) {

@@ -80,9 +80,12 @@
 {{- if $changes }}
   {{- $steps := list (printf "a StatefulSet cannot change %s. If you did not mean that, pass your values again with -f. Otherwise replace it:" (join ", or " $changes)) }}
   {{- $running := gt (dig "spec" "replicas" 0 $workload | int) 0 }}
-  {{- $steps = append (concat $steps (ternary $save list $running) $replace) "repeat this upgrade" }}
-  {{- if and $running (not $claim) }}
+  {{- $steps = concat $steps (ternary $save list $running) $replace }}
+  {{- if or $claim (not $running) }}
+    {{- $steps = append $steps "repeat this upgrade" }}
+  {{- else }}
     {{- /* The StatefulSet would try to add the claim to a running pod, and never get to replacing it. */}}
+    {{- $steps = append $steps "repeat this upgrade, without --wait or --atomic" }}
     {{- $steps = append $steps (printf "%s delete pod %s-all-0, wait until it is ready again, and likewise for further pods in ascending order" $kubectl $name) }}
   {{- end }}
   {{- if and $local (eq $backend "local") (not $claim) }}
