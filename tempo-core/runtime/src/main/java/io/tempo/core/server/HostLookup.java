@@ -40,7 +40,7 @@ record HostLookup(String host, Endpoint server) implements EndpointSelector {
 
     private Endpoint lookUp() {
         try {
-            return server.withIpAddr(InetAddress.getByName(host).getHostAddress());
+            return server.withIpAddr(InetAddress.getAllByName(host)[0].getHostAddress());
         } catch (UnknownHostException e) {
             throw new CompletionException(e);
         }
