@@ -100,7 +100,7 @@ final class ClassArchive {
     private static void deleteOldest(Path folder) {
         File[] archives = folder.toFile().listFiles((parent, name) -> name.endsWith(".jsa"));
         Arrays.stream(archives == null ? new File[0] : archives)
-                .sorted(Comparator.comparing(File::lastModified).reversed())
+                .sorted(Comparator.comparingLong(File::lastModified).reversed())
                 .skip(MAX_OTHERS)
                 .forEach(ClassArchive::delete);
     }

@@ -299,7 +299,7 @@ class ArchitectureTest {
                 """
                 AzureConnection BackendWorker BucketOutput Concurrently ConfigurationCheck
                 CredentialSource DemoTraffic DistributorGroup Fetcher FileConversion Forwarder
-                Forwarders FrontendPullers GrpcReceiver HedgedReads IncidentAlerts IndexReads
+                Forwarders FrontendPullers GrpcReceiver HedgedReads HostLookup IncidentAlerts IndexReads
                 IngestThreads JobPuller JwtVerifier KafkaBacklog KafkaConnection KafkaLiveStore
                 KafkaReceiver Launcher LiveStoreServer LoadGenerator LocalWorkers LogPacing
                 MetricsGenerator OtlpExporter PartitionOwners PeerLink PeerParts PeerServer
