@@ -192,7 +192,7 @@ final class Traffic {
         long start = System.nanoTime();
         try {
             HttpResponse<String> response = get(query.path(request));
-            Optional<String> partial = response.headers().firstValue("x-tempo-partial");
+            Optional<String> partial = partial(response);
             if (partial.isPresent()) {
                 note(Problem.PARTIAL, name, partial.get());
             } else if (response.statusCode() != 200) {
@@ -275,12 +275,10 @@ final class Traffic {
     private boolean countAll() throws IOException, InterruptedException {
         Thread.sleep(VISIBLE_AFTER);
         int last = requests.size() - 1;
-        HttpResponse<String> response = get(count(0, last));
+        HttpResponse<String> response = completeResponse(count(0, last));
         Optional<String> mistake =
                 response.statusCode() == 200
-                        ? response.headers()
-                                .firstValue("x-tempo-partial")
-                                .or(() -> miscounted(0, last, response.body()))
+                        ? partial(response).or(() -> miscounted(0, last, response.body()))
                         : Optional.of(status(response));
         log(
                 "%d spans acknowledged: %s"
@@ -298,6 +296,23 @@ final class Traffic {
                         .formatted(
                                 requests.stream().filter(Request::retried).count(), counts.size()));
         return mistake.isEmpty();
+    }
+
+    /** Retries, since pods that have just started may time out on a busy node. */
+    private HttpResponse<String> completeResponse(String path)
+            throws IOException, InterruptedException {
+        Instant deadline = Instant.now().plus(PATIENCE);
+        HttpResponse<String> response = get(path);
+        while ((response.statusCode() != 200 || partial(response).isPresent())
+                && Instant.now().isBefore(deadline)) {
+            Thread.sleep(2000);
+            response = get(path);
+        }
+        return response;
+    }
+
+    private static Optional<String> partial(HttpResponse<String> response) {
+        return response.headers().firstValue("x-tempo-partial");
     }
 
     /** Returns whether the queries went as the mode promises. */
