@@ -1,6 +1,12 @@
 import { countsExactly, estimateReporter } from '../state/estimates';
 import { askJson } from './client';
 
+/** The fields of any response that this module looks at. */
+interface Estimates {
+  sampledShare?: number;
+  incidents?: { harm: string }[];
+}
+
 /** Of more traces than this, the server reads only a sample and those with errors. */
 export const MAX_TRACES = 1_000_000;
 
@@ -12,9 +18,13 @@ export async function askDiagnosis<T>(
 ): Promise<T> {
   const reportEstimate = estimateReporter();
   const maxTraces = countsExactly() ? undefined : MAX_TRACES;
-  const answer = await askJson<T & { sampledShare?: number }>(path, { ...parameters, maxTraces }, signal);
+  const answer = await askJson<T & Estimates>(path, { ...parameters, maxTraces }, signal);
   if (answer.sampledShare !== undefined) {
     reportEstimate();
+  }
+  // The server writes these texts without thousands separators.
+  for (const incident of answer.incidents ?? []) {
+    incident.harm = incident.harm.replace(/(?<=^about )\d+/, (digits) => Number(digits).toLocaleString('en'));
   }
   return answer;
 }

@@ -43,7 +43,7 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
             "/api/incidents?attributes=false&quick=true&shared=true&";
     private static final String DATABASE_CALLS =
             "kind = client && (span.db.system.name != nil || span.db.system != nil ||"
-                + " span.jdbc.datasource.driver != nil)";
+                    + " span.jdbc.datasource.driver != nil)";
     private static final int SEARCH_LIMIT = 50;
 
     Map<String, Consumer<Api>> byPage() {

@@ -20,7 +20,9 @@ import io.tempo.querier.diagnosis.map.ServiceMap;
 import io.tempo.querier.diagnosis.map.ServiceMap.Edge;
 import io.tempo.querier.diagnosis.requests.RequestReport;
 import io.tempo.querier.diagnosis.requests.Requests;
+import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.plan.ReadBudget;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -279,6 +281,33 @@ class MaxTracesTest {
         assertThat(map.edges())
                 .extracting(Edge::to, Edge::calls)
                 .containsExactly(tuple("external:bank.example", 61L));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"serve, 2", "rare, 4"})
+    void attributesAreSampledFromFewRowGroups(String operation, int rowGroups) throws Exception {
+        SpanSource source =
+                new SpanSource()
+                        .withRandomIds(new Random(1))
+                        .within(new ReadBudget(20_000_000, 0, 0, 100, 0, 0, 100_000, 0))
+                        .add(START, 1_600, server("web", 1))
+                        .add(START, 32, server("web", 1).named("rare"))
+                        .inBlocks(
+                                one ->
+                                        one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()
+                                                / 3_750_000_000L);
+        Question<Long> touched =
+                session ->
+                        AttributeSampler.ofSpans(FilteredTraces.of(session, ALL, 10))
+                                .withAny(List.of(new Operation("web", operation)), 1_000)
+                                .traces()
+                                .stream()
+                                .map(trace -> trace.sources())
+                                .distinct()
+                                .count();
+
+        assertThat(source.ask(touched)).isGreaterThan(rowGroups);
+        assertThat(limited(source, SpanSource.PRESENT, touched)).isEqualTo(rowGroups);
     }
 
     @ParameterizedTest

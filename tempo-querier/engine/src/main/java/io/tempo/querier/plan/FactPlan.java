@@ -93,6 +93,11 @@ public record FactPlan(
         return SourceSizes.traces(sources, window, 0);
     }
 
+    /** Returns whether its sources have many traces, as a compacted block has for any range. */
+    public boolean hasLargeSources() {
+        return sources.stream().mapToDouble(SourceSizes::tracesOf).sum() > ReadBudget.SMALL_TRACES;
+    }
+
     /**
      * Returns whether the range has so few traces that reading the spans of any of them is cheap.
      */

@@ -280,6 +280,15 @@ public record ReadBudget(
      */
     public static final int ATTRIBUTE_ROW_GROUPS = 4;
 
+    /** The same for a request that limits its traces, since a page draws up to a dozen samples. */
+    public static final int LIMITED_ATTRIBUTE_ROW_GROUPS = 2;
+
+    /** Such a request looks into more row groups only while it has found fewer traces than this. */
+    public static final int MIN_ATTRIBUTE_TRACES = 30;
+
+    /** However rare its traces are, it reads them from at most this many row groups. */
+    public static final int MAX_ATTRIBUTE_ROW_GROUPS = 4;
+
     /** In a large range, the traces of such a sample lie on at most this many pages of a column. */
     public static final int ATTRIBUTE_PAGES = 60;
 

@@ -1,5 +1,9 @@
 package io.tempo.querier.diagnosis.traces;
 
+import com.google.common.collect.Multiset;
+import com.google.common.collect.Multisets;
+import com.google.common.collect.TreeMultiset;
+
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.index.facts.ErrorFact;
 import io.tempo.core.index.facts.HashIndex;
@@ -61,8 +65,11 @@ public final class AttributeSampler {
      */
     record Pick(long key, Located trace, double samplingHash, double adjustedCount, Page page) {}
 
-    /** A negative number stands for a page that no other sampled trace shares. */
-    record Page(SourceId source, int number) {}
+    /**
+     * A negative number stands for a page that no other sampled trace shares. The row groups of a
+     * source are told apart only if the sample {@link #isBounded}.
+     */
+    record Page(SourceId source, int rowGroup, int number) {}
 
     /** A sample, and the share that it has of the traces or pages that it may have. */
     private record Drawn(Picked sample, double filled) {}
@@ -271,8 +278,19 @@ public final class AttributeSampler {
         }
     }
 
+    /** Returns whether a sample {@link #ofSpans} is confined to a few row groups. */
+    private boolean isBounded() {
+        FactPlan plan = filteredTraces.readPlan();
+        return joined == null
+                && session.maxTraces() < Long.MAX_VALUE
+                && !plan.samplesBlocks()
+                && (plan.hasLargeSources() || plan.traces() > (double) session.maxTraces());
+    }
+
     private Drawn draw(ListMatchingTraces query, HashPrefix prefix) throws InterruptedException {
         int limit = query.limit();
+        boolean isBounded = isBounded();
+        int enough = isBounded ? Math.min(limit, ReadBudget.MIN_ATTRIBUTE_TRACES) : limit;
         FactPlan plan = filteredTraces.readPlan();
         List<SourceSlice> sources =
                 plan.sources().stream().filter(one -> prefix.shareOf(one) > 0).toList();
@@ -286,12 +304,15 @@ public final class AttributeSampler {
         // sample has the traces up to 0.2, which are a fifth of all.
         double share = 1;
         int asked = 0;
-        while (asked < scopes.size() && found.size() < limit) {
+        int listings = 0;
+        while (asked < scopes.size() && found.size() < enough) {
             // A few blocks of a sample of blocks could miss a burst, or have nothing else.
             int first =
-                    filteredTraces.isSmall() || filteredTraces.readPlan().samplesBlocks()
-                            ? scopes.size()
-                            : ReadBudget.ATTRIBUTE_ROW_GROUPS;
+                    isBounded
+                            ? ReadBudget.LIMITED_ATTRIBUTE_ROW_GROUPS
+                            : filteredTraces.isSmall() || filteredTraces.readPlan().samplesBlocks()
+                                    ? scopes.size()
+                                    : ReadBudget.ATTRIBUTE_ROW_GROUPS;
             int end = Math.min(scopes.size(), Math.max(first, 4 * asked));
             List<Listed> lists = new ArrayList<>();
             filteredTraces
@@ -314,7 +335,8 @@ public final class AttributeSampler {
                                 keys.size());
             }
             for (Listed listed : lists) {
-                double last = add(query, listed, prefix.shareOf(listed.source), found);
+                int rowGroup = isBounded ? listings++ : 0;
+                double last = add(query, listed, rowGroup, prefix.shareOf(listed.source), found);
                 share = listed.rows.rows() < limit ? share : Math.min(share, last);
             }
             asked = end;
@@ -332,6 +354,7 @@ public final class AttributeSampler {
         }
         List<Pick> picks = new ArrayList<>();
         Set<Page> pages = new HashSet<>();
+        double thinned = isBounded ? keepFullestRowGroups(found) : 1;
         int maxPages =
                 joined == null || !filteredTraces.isSmall()
                         ? ReadBudget.ATTRIBUTE_PAGES
@@ -341,7 +364,9 @@ public final class AttributeSampler {
                         .sorted(Comparator.comparingDouble(Pick::samplingHash))
                         .toList()) {
             pages.add(next.page);
-            if (next.samplingHash > share || picks.size() == limit || pages.size() > maxPages) {
+            if (next.samplingHash > share
+                    || picks.size() == limit
+                    || pages.size() > maxPages) {
                 share = Math.min(share, next.samplingHash);
                 break;
             }
@@ -353,13 +378,25 @@ public final class AttributeSampler {
                 new Picked(
                         session,
                         picks,
-                        unread / share / prefix.share(),
+                        unread * thinned / share / prefix.share(),
                         picks.stream().map(Pick::trace).toList(),
                         query.window()),
-                share < 1
+                share < 1 || (isBounded && picks.size() * thinned >= enough)
                         ? 1
                         : Math.max(
                                 (double) picks.size() / limit, (double) pages.size() / maxPages));
+    }
+
+    /** Drops the traces of all but a few row groups, and returns how many each other stands for. */
+    private static double keepFullestRowGroups(Map<Long, Pick> found) {
+        Multiset<Integer> sizes = TreeMultiset.create();
+        found.values().forEach(pick -> sizes.add(pick.page.rowGroup));
+        Set<Integer> fullest =
+                Multisets.copyHighestCountFirst(sizes).elementSet().stream()
+                        .limit(ReadBudget.MAX_ATTRIBUTE_ROW_GROUPS)
+                        .collect(Collectors.toSet());
+        found.values().removeIf(pick -> !fullest.contains(pick.page.rowGroup));
+        return found.isEmpty() ? 1 : (double) sizes.size() / found.size();
     }
 
     /**
@@ -370,7 +407,11 @@ public final class AttributeSampler {
      *     stretched to 0 to 1
      */
     private double add(
-            ListMatchingTraces query, Listed listed, double eligible, Map<Long, Pick> found) {
+            ListMatchingTraces query,
+            Listed listed,
+            int rowGroup,
+            double eligible,
+            Map<Long, Pick> found) {
         SourceSlice source = listed.source;
         PackedColumns list = listed.rows;
         double last = 0;
@@ -399,6 +440,7 @@ public final class AttributeSampler {
                                                 list.get(ListMatchingTraces.ADJUSTED_COUNT, row)),
                                 new Page(
                                         source.id(),
+                                        rowGroup,
                                         list.getInt(ListMatchingTraces.ROW, row)
                                                 / TRACES_PER_PAGE)));
             }
@@ -439,7 +481,7 @@ public final class AttributeSampler {
                                     located,
                                     joined.samplingHashOf(trace),
                                     weight * error.adjustedCount(),
-                                    new Page(trace.countedSource(), -1 - number)));
+                                    new Page(trace.countedSource(), 0, -1 - number)));
                 }
             }
         }

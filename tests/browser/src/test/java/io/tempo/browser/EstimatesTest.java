@@ -1,0 +1,117 @@
+package io.tempo.browser;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.core.testing.FullSuite;
+import io.tempo.core.testing.Traces;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+
+/** Pages whose time range has more traces than their budget, which the test lowers. */
+@ExtendWith(ShopInBrowser.class)
+@FullSuite
+class EstimatesTest {
+
+    /**
+     * On a page with the parameter {@code lowered}, lowers the budget of requests, and multiplies
+     * the count by which a service's page decides.
+     */
+    private static final String LOWER_BUDGET =
+            """
+            if (location.search.includes('lowered')) {
+              const plain = window.fetch;
+              window.fetch = async (address, options) => {
+                const response = await plain(address.replace('maxTraces=1000000', 'maxTraces=1000'), options);
+                if (!/metrics.query\\?.*by\\+%28resource.service.name%29/.test(address)) {
+                  return response;
+                }
+                const answer = await response.json();
+                answer.series.forEach((series) => (series.value *= 1000));
+                return Response.json(answer);
+              };
+            }
+            """;
+
+    private static RunningTempo tempo;
+
+    @BeforeAll
+    static void send(@TempDir Path data, Browser browser) throws Exception {
+        tempo = new RunningTempo(data);
+        Shop shop = new Shop(1);
+        long start = (System.currentTimeMillis() - 300_000) * 1_000_000;
+        for (int i = 0; i < 3_000; i++) {
+            Shop.Made root = shop.root("till", "Pay", start + i * 50_000_000L, 10);
+            Shop.Made cart = root.call("cart", "Serve", 1, 5);
+            root.request("db.local")
+                    .with(Traces.attribute("db.system", "mysql"))
+                    .with(Traces.attribute("db.statement", "SELECT * FROM carts"));
+            if (i % 100 == 0) {
+                cart.fail("busy", null);
+                root.fail("500", null);
+            }
+            root.finish();
+        }
+        tempo.send(shop.request());
+        browser.runFirst(LOWER_BUDGET);
+    }
+
+    @AfterAll
+    static void stop(Browser browser) {
+        browser.open("about:blank");
+        tempo.close();
+    }
+
+    @Test
+    void searchMarksOnlyTheSuccessesAndCanCountExactly(Browser browser) {
+        browser.open(tempo.address("/ui/?lowered=1"));
+        browser.see(".summary", "30 failed of about 3,000 requests");
+        assertThat(browser.count(".note")).isZero();
+
+        browser.click(".working a", "Count exactly");
+
+        browser.see(".summary", "30 failed of 3,000 requests");
+        browser.awaitIdle();
+        assertThat(browser.count(".working a")).isZero();
+    }
+
+    @Test
+    void errorsNeedNoEstimate(Browser browser) {
+        browser.open(tempo.address("/ui/?lowered=1&p=errors"));
+        assertThat(browser.see(".error-groups", "30 failed").getText()).doesNotContain("about");
+        browser.awaitIdle();
+        assertThat(browser.count(".working a")).isZero();
+    }
+
+    @Test
+    void theMapMarksItsCallsButNotItsFailures(Browser browser) {
+        browser.open(tempo.address("/ui/?lowered=1&p=map"));
+        browser.see(".working a", "Count exactly");
+        browser.see(".calls tbody", "till");
+
+        List<String> edge = browser.rows(".calls tbody tr").getFirst();
+        assertThat(edge.get(2)).matches("about \\d,\\d00");
+        assertThat(edge.get(3)).startsWith("30 ");
+    }
+
+    @Test
+    void aServiceGetsItsQueriesWithoutTheFieldThatNeedsAScan(Browser browser) {
+        browser.open(tempo.address("/ui/?lowered=1&p=service&service=till"));
+        browser.see(".queries h3", "name a database");
+        browser.see(".queries tbody", "3,000");
+        browser.see(".neighbours", "about");
+        assertThat(browser.countRequests("callTarget")).isZero();
+
+        browser.click(".working a", "Count exactly");
+
+        browser.awaitRequest("callTarget");
+        browser.see(".queries tbody", "3,000");
+        assertThat(browser.see(".neighbours", "3,000").getText()).doesNotContain("about");
+    }
+}
