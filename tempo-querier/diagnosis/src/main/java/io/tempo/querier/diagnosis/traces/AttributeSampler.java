@@ -364,9 +364,7 @@ public final class AttributeSampler {
                         .sorted(Comparator.comparingDouble(Pick::samplingHash))
                         .toList()) {
             pages.add(next.page);
-            if (next.samplingHash > share
-                    || picks.size() == limit
-                    || pages.size() > maxPages) {
+            if (next.samplingHash > share || picks.size() == limit || pages.size() > maxPages) {
                 share = Math.min(share, next.samplingHash);
                 break;
             }
