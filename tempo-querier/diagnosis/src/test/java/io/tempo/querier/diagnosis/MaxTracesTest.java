@@ -18,6 +18,7 @@ import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.map.MapBuilder;
 import io.tempo.querier.diagnosis.map.ServiceMap;
 import io.tempo.querier.diagnosis.map.ServiceMap.Edge;
+import io.tempo.querier.diagnosis.map.ServiceMap.Node;
 import io.tempo.querier.diagnosis.requests.RequestReport;
 import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
@@ -236,9 +237,48 @@ class MaxTracesTest {
         assertThat(map.edges()).allMatch(edge -> edge.estimated() && edge.unanswered() == 0);
         assertThat(map.nodes())
                 .filteredOn(node -> node.name().equals("web"))
-                .extracting(ServiceMap.Node::failed)
+                .extracting(Node::failed)
                 .containsExactly(216L);
         assertThat(map.warnings()).isEmpty();
+    }
+
+    @Test
+    void theMapCountsCallsFromIndexesWithTheirWeights() throws Exception {
+        SpanSource source = new SpanSource().withRandomIds(new Random(1));
+        Call archive = call("archive", server("archive", 1).sampled()).sampled();
+        source.add(START, 6_000, server("web", 1, call("bank.example").sampled()).sampled())
+                .add(START, 1, server("web", 1, archive).sampled())
+                .inBlocks(_ -> 0);
+
+        ServiceMap map =
+                limited(
+                        source,
+                        SpanSource.PRESENT,
+                        session -> {
+                            MapBuilder builder = new MapBuilder(session, ALL);
+                            builder.addCalls(session.now());
+                            return builder.build();
+                        });
+
+        assertThat(map.edges())
+                .extracting(Edge::to, Edge::calls)
+                .containsExactly(
+                        tuple("external:bank.example", 48_000L), tuple("service:archive", 8L));
+    }
+
+    @Test
+    void aRareServiceThatNobodyCallsKeepsItsSuccessfulRequests() throws Exception {
+        SpanSource source = new SpanSource().withRandomIds(new Random(1));
+        source.add(START, 12_000, server("web", 1))
+                .add(START, 3, server("backup", 1))
+                .add(START, 1, server("backup", 1).failing("disk full"))
+                .add(START, 2, server("report", 1, client("report", 1, server("web", 1))))
+                .inBlocks(_ -> 0);
+
+        assertThat(map(source, SpanSource.PRESENT, ALL).nodes())
+                .filteredOn(node -> !node.name().equals("web"))
+                .extracting(Node::name, Node::requests, Node::failed, Node::estimated)
+                .containsExactly(tuple("backup", 4L, 1L, true), tuple("report", 2L, 0L, true));
     }
 
     @Test

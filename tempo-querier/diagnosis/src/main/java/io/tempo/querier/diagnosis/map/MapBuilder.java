@@ -1,6 +1,8 @@
 package io.tempo.querier.diagnosis.map;
 
 import io.tempo.core.model.SpanOutcome;
+import io.tempo.core.otlp.KeyValues;
+import io.tempo.core.traceql.metrics.Series;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.map.ServiceMap.Edge;
 import io.tempo.querier.diagnosis.map.ServiceMap.Node;
@@ -33,6 +35,9 @@ public final class MapBuilder {
      * with failures are never dropped.
      */
     private static final int MAX_EDGES = 10_000;
+
+    private static final String REQUESTS =
+            "kind = server || kind = consumer || (nestedSetParent < 0 && kind != client)";
 
     private final MapSource source;
     private final DiagnosisFilter traces;
@@ -122,6 +127,31 @@ public final class MapBuilder {
             addRare(calls, CallGroup.ofRollups(source, traces));
         }
         edges.addAll(new CallEdges(source, traces).find(calls, now.getEpochSecond()));
+        if (filteredTraces.isLimited()) {
+            completeRareServices();
+        }
+    }
+
+    /**
+     * Counts the requests of the services that nobody calls, such as nightly jobs, if the sample
+     * has none of their successes. They would otherwise look idle, or as if they always failed.
+     */
+    private void completeRareServices() throws InterruptedException {
+        edges.forEach(edge -> add(edge.from(), 0, 0));
+        Set<String> rare = new HashSet<>(nodes.keySet());
+        rare.removeIf(id -> nodes.get(id).requests() > nodes.get(id).failed());
+        edges.forEach(edge -> rare.remove(edge.to()));
+        if (rare.isEmpty()) {
+            return;
+        }
+        String count = " | count_over_time() by (" + MapFields.SERVICE + ")";
+        for (Series series : source.measure(SpanQueries.where(traces, REQUESTS, count))) {
+            String id = Node.serviceId(KeyValues.text(series.labels(), MapFields.SERVICE));
+            if (rare.contains(id)) {
+                nodes.merge(id, Node.of(id, Math.round(series.values()[0]), 0), Node::max);
+                estimated.add(id);
+            }
+        }
     }
 
     /** Returns whether the numbers of failures are exact although other calls were sampled. */

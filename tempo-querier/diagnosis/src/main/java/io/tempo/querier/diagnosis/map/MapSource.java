@@ -71,11 +71,15 @@ final class MapSource {
 
     /**
      * Runs a metrics query that gives one value for its whole range, without combining the spans
-     * that a trace has in different blocks.
+     * that a trace has in different blocks. If the map's traces are limited, its counts replace
+     * those of the sample, and so have the weights of spans too.
      */
     List<Series> measure(DiagnosisFilter query) throws InterruptedException {
         String hints =
                 session.isLong(traces) ? "join=false, " + session.scanLimitHint() : "join=false";
+        if (filteredTraces != null && filteredTraces.isLimited()) {
+            hints += ", extrapolate=true";
+        }
         MetricsAnswer answer =
                 session.metrics(query.query() + " with (" + hints + ")", query.instant());
         warnings.addAll(answer.warnings());
