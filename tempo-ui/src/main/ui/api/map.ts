@@ -51,3 +51,8 @@ export async function mapOf(q: string, range: Range, signal: AbortSignal): Promi
   const graph = await askDiagnosis<Graph>('api/map', { q, ...range, ...sharing() }, signal);
   return { ...graph, edges: graph.edges.map((edge) => ({ ...edge, exactFailures: graph.exactFailures })) };
 }
+
+/** Calls that a sample has missed are only counted, so the p95 of such an edge is unknown. */
+export function hasDurations({ estimated, p95Ms }: Edge): boolean {
+  return !estimated || p95Ms > 0;
+}

@@ -40,6 +40,10 @@ const MOST_STEPS = 90;
 const LONG_SECONDS = 6 * 3600;
 /** Beyond this, the server estimates what indexes cannot answer over such a range, and says so. */
 export const SCAN_LIMIT = 'scan_traces=20000000';
+/** With this hint a query reads only a sample of a busy server's blocks. Its caller marks the figures as estimates. */
+export const SMALL_SCAN = 'scan_traces=300000';
+/** The server's warning about such a sample. */
+const SAMPLED_SCANS = /Values are estimated from \d+ of \d+ scans.*?to see all(\. )?/;
 
 interface MetricsRequest {
   q: string;
@@ -75,10 +79,15 @@ async function fetchMetrics(parameters: MetricsRequest, signal?: AbortSignal): P
     { ...parameters, exact: parameters.step && 'true' },
     signal,
   );
-  if (answer.message) {
-    reportPartial(answer.message);
-  }
+  reportMessage(parameters.q, answer.message);
   return answer;
+}
+
+function reportMessage(query: string, message = ''): void {
+  const unexpected = query.includes(SMALL_SCAN) ? message.replace(SAMPLED_SCANS, '') : message;
+  if (unexpected) {
+    reportPartial(unexpected);
+  }
 }
 
 /** As {@link fetchMetrics}, but it reports its progress. */
@@ -100,7 +109,7 @@ async function streamMetrics(parameters: MetricsRequest, signal: AbortSignal): P
       message.series?.forEach((one) => series.set(JSON.stringify(one.labels), one));
       if (message.message) {
         reason = message.message;
-        reportPartial(reason);
+        reportMessage(query, reason);
       }
     }
   } catch (failure) {

@@ -5,7 +5,7 @@ import { SERVICE } from '../../api/releases';
 import { fieldNames } from '../../api/tags';
 import { visible } from '../../api/values';
 import { hue } from '../../parts/colour';
-import { amount, count, duration, failedText } from '../../parts/format';
+import { about, amount, count, duration, failedText } from '../../parts/format';
 import { Service } from '../../parts/Parts';
 import { serviceLink } from '../../parts/services';
 import { FAILED, narrowed } from '../../query/conditions';
@@ -25,6 +25,7 @@ const COMMON: Record<string, string> = {
 const NOT_FOR_GROUPS =
   /^(event|link|instrumentation)\.|^(trace|span|event|link|instrumentation):|uration$|^nestedSet|^root/;
 const MOST = 50;
+const ROUNDED = { maximumSignificantDigits: 2 };
 
 /** Chooses the field of the groups, and which spans count. */
 export function GroupChoices({ view, by, of, range }: { view: View; by: string; of: string; range: Range }) {
@@ -150,7 +151,9 @@ function Row({ view, by, spans, range, groups, group, most }: Props & { group: G
     /^"(-?[\d.]+|true|false)"$/.test(literal) &&
     groups.some((one) => one !== group && one.name === group.name && one.service === group.service);
   const name = group.name === undefined ? <em>without</em> : visible(isTwin ? literal : group.name) || <em>empty</em>;
-  const [p50, p95, p99] = group.quantiles.map((seconds) => amount(seconds, 'seconds')) as [string, string, string];
+  const [p50, p95, p99] = group.quantiles.map((seconds) =>
+    group.estimated && seconds === 0 ? '' : amount(seconds, 'seconds'),
+  ) as [string, string, string];
   const isOfService = view.p === 'service';
   const [target, title] =
     by === SERVICE && group.service
@@ -158,6 +161,7 @@ function Row({ view, by, spans, range, groups, group, most }: Props & { group: G
       : isOfService
         ? [linkTo({ ...times(view), q: counted }), 'Show its traces']
         : [linkChoosing({ q: inside, by: undefined }), 'Show only these'];
+  const total = about(group.estimated, group.spans.toLocaleString('en', group.estimated ? ROUNDED : {}));
   const failed = failedText(group.failed, group.spans);
   return (
     <tr
@@ -176,7 +180,7 @@ function Row({ view, by, spans, range, groups, group, most }: Props & { group: G
       </th>
       <td class="rate">
         <i style={{ width: `${(100 * group.spans) / most}%` }} aria-hidden="true" />
-        {link(counted && { ...times(view), q: counted }, 'Show their traces', group.spans.toLocaleString('en'))}
+        {link(counted && { ...times(view), q: counted }, 'Show their traces', total)}
       </td>
       <td>
         {group.failed > 0 ? (

@@ -1,4 +1,4 @@
-import { labelLiteral, labelOf, spansIn, stepOf, type Series } from '../../api/metrics';
+import { labelLiteral, labelOf, SMALL_SCAN, spansIn, stepOf, type Series } from '../../api/metrics';
 import { SERVICE } from '../../api/releases';
 import { seriesOf, valuesOf } from '../../api/traffic';
 import { textOf } from '../../api/values';
@@ -24,6 +24,8 @@ export interface Group {
   /** Undefined if TraceQL cannot compare the value. */
   conditions?: Condition[];
   spans: number;
+  /** Whether `spans` comes from a sample. `failed` is exact nevertheless. */
+  estimated?: boolean;
   failed: number;
   /** p50, p95 and p99, in seconds. */
   quantiles: [number, number, number];
@@ -49,10 +51,22 @@ const LARGEST = 30;
 /** Fields with so few values that all groups get steps, without counting them first. */
 const FEW_VALUES = [SERVICE, 'kind', 'status'];
 
+/** Asks for groups from a sample of the blocks. If there are failures, a further query counts them exactly. */
+interface Sample {
+  hasFailures: boolean;
+}
+
 /** Groups the spans of a range by a field. Operations of different services are different groups. */
-export async function groupsOf(spans: string, by: string, range: Range, signal: AbortSignal): Promise<Group[]> {
+export async function groupsOf(
+  spans: string,
+  by: string,
+  range: Range,
+  signal: AbortSignal,
+  sample?: Sample,
+): Promise<Group[]> {
   // The server's names of services and operations would have it join all split traces.
   const joins = `join=${!testsSingleSpans(spans)}`;
+  const hints = sample ? `${joins}, ${SMALL_SCAN}` : joins;
   const fields = by === 'name' ? [FULL_SERVICE, SERVICE, OPERATION] : by === SERVICE ? [FULL_SERVICE, by] : [by];
   const [byFields, byOutcomeToo] = [fields, [...new Set([...fields, FAILED.field])]].map(
     (list) => `by (${list.join(', ')})`,
@@ -67,6 +81,7 @@ export async function groupsOf(spans: string, by: string, range: Range, signal: 
       service: fields[0] === FULL_SERVICE ? (values[1]!.text ?? '') : undefined,
       conditions: conditions.length === fields.length ? conditions : undefined,
       spans: 0,
+      estimated: sample !== undefined,
       failed: 0,
       quantiles: [0, 0, 0],
       steps: new Map(),
@@ -85,14 +100,18 @@ export async function groupsOf(spans: string, by: string, range: Range, signal: 
     (groupOf(series).quantiles[['0.5', '0.95', '0.99'].indexOf(labelOf(series, 'p') ?? '')] = seconds);
   const largestFirst = () => [...found.values()].filter((group) => group.spans > 0).sort((a, b) => b.spans - a.spans);
 
-  const countsFirst = !FEW_VALUES.includes(by);
+  const countsFirst = sample !== undefined || !FEW_VALUES.includes(by);
   if (countsFirst) {
-    const counts = await valuesOf(`${spans} | count_over_time() ${byOutcomeToo} with (${joins})`, range, signal);
+    let counts = await valuesOf(`${spans} | count_over_time() ${byOutcomeToo} with (${hints})`, range, signal);
+    if (sample && (sample.hasFailures || counts.some(isFailed))) {
+      const failing = `${narrowed(spans, FAILED)} | count_over_time() ${byOutcomeToo} with (${joins})`;
+      counts = [...counts.filter((series) => !isFailed(series)), ...(await valuesOf(failing, range, signal))];
+    }
     counts.forEach((series) => addCount(series, Math.round(Number(series.value ?? 0))));
   }
   let followed = spans;
   if (found.size > MOST_WITH_STEPS) {
-    const times = await valuesOf(`${spans} | ${quantiles} with (${joins})`, range, signal);
+    const times = await valuesOf(`${spans} | ${quantiles} with (${hints})`, range, signal);
     times.forEach((series) => setQuantile(series, Number(series.value ?? 0)));
     const largest = largestFirst()
       .slice(0, LARGEST)
@@ -101,7 +120,7 @@ export async function groupsOf(spans: string, by: string, range: Range, signal: 
   }
 
   const stepsOf = async (measure: string) =>
-    (await seriesOf(`${followed} | ${measure} with (exemplars=false, ${joins})`, range, signal)).series ?? [];
+    (await seriesOf(`${followed} | ${measure} with (exemplars=false, ${hints})`, range, signal)).series ?? [];
   const addSteps = (series: Series, measure: keyof Step) => {
     const { steps } = groupOf(series);
     for (const { timestampMs, value } of series.samples ?? []) {

@@ -1,4 +1,4 @@
-import type { Edge, MapNode } from '../../api/map';
+import { hasDurations, type Edge, type MapNode } from '../../api/map';
 import { visible } from '../../api/values';
 import { hue } from '../../parts/colour';
 import { about, amount, failedText } from '../../parts/format';
@@ -60,7 +60,7 @@ export function Figures({ edge, view }: { edge: Edge; view: View }) {
           >{` · ${refused.toLocaleString('en')} refused`}</a>
         )}
       </td>
-      <td>{!linked && amount(p95Ms / 1000, 'seconds')}</td>
+      <td>{!linked && hasDurations(edge) && amount(p95Ms / 1000, 'seconds')}</td>
     </>
   );
 }

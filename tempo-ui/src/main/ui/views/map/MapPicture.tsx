@@ -1,7 +1,7 @@
 import { useMemo, useState } from 'preact/hooks';
 
 import type { Incident } from '../../api/incidents';
-import type { Edge, MapNode } from '../../api/map';
+import { hasDurations, type Edge, type MapNode } from '../../api/map';
 import { visible } from '../../api/values';
 import { hue } from '../../parts/colour';
 import { about, amount, count } from '../../parts/format';
@@ -195,5 +195,7 @@ function figuresOf(part: Edge | MapNode, nodes: Map<string, MapNode>): string {
     return `${part.name}: ${about(part.estimated ?? false, count(part.requests, 'request'))}, ${failed}`;
   }
   const ends = `From ${nodes.get(part.from)?.name} to ${nodes.get(part.to)?.name}`;
-  return `${ends}: ${part.linked ? 'span links' : `${about(part.estimated, count(part.calls, 'call'))}, ${failed}, ${part.refused > 0 ? `${part.refused.toLocaleString('en')} refused, ` : ''}p95 ${amount(part.p95Ms / 1000, 'seconds')}`}`;
+  const refused = part.refused > 0 ? `, ${part.refused.toLocaleString('en')} refused` : '';
+  const p95 = hasDurations(part) ? `, p95 ${amount(part.p95Ms / 1000, 'seconds')}` : '';
+  return `${ends}: ${part.linked ? 'span links' : `${about(part.estimated, count(part.calls, 'call'))}, ${failed}${refused}${p95}`}`;
 }

@@ -8,6 +8,8 @@ import { GroupTable } from '../explore/GroupTable';
 import type { PartProps } from './part';
 
 const MOST = 10;
+/** In a large range, more calls than this are estimated from a sample. */
+const MOST_COUNTED = 100_000;
 
 /** The attributes by which the server recognizes a call to a database. */
 const SYSTEMS = ['db.system.name', 'db.system', 'jdbc.datasource.driver'];
@@ -35,14 +37,16 @@ function conditionOf(calls: Edge[], isLarge: boolean): string {
 /** The database queries of a service, by statement. */
 export function Queries({ spans, calls, isLarge, range, view }: Props) {
   const queries = alsoWith(spans, conditionOf(calls, isLarge));
+  const isSampled = isLarge && calls.reduce((sum, edge) => sum + edge.calls, 0) > MOST_COUNTED;
+  const sample = isSampled ? { hasFailures: calls.some(({ failed }) => failed > 0) } : undefined;
   const { value, failure } = useAnswer(
     async (signal) => {
       if (isLarge) {
         estimateReporter()();
       }
-      return { range, groups: await groupsOf(queries, 'name', range, signal) };
+      return { range, groups: await groupsOf(queries, 'name', range, signal, sample) };
     },
-    [queries, range, view.tenant],
+    [queries, isSampled, sample?.hasFailures, range, view.tenant],
   );
   const order = ORDERS[view.order ?? ''] ? view.order! : 'count';
   const groups = [...(value?.groups ?? [])].sort((a, b) => ORDERS[order]!(b) - ORDERS[order]!(a));
@@ -50,7 +54,13 @@ export function Queries({ spans, calls, isLarge, range, view }: Props) {
     <section class="groups queries">
       <h3>
         Queries {groups.length > MOST && <small class="hint">{`The first ${MOST} of ${groups.length}`}</small>}{' '}
-        {isLarge && <small class="hint">Counted from all client spans that name a database.</small>}
+        {isLarge && (
+          <small class="hint">
+            {isSampled
+              ? 'Estimated from a sample of the client spans that name a database. Rare queries may be missing, unless they failed.'
+              : 'Counted from all client spans that name a database.'}
+          </small>
+        )}
       </h3>
       {failure !== undefined && <Problem failure={failure} part="No queries" />}
       {value && (

@@ -21,7 +21,8 @@ class EstimatesTest {
 
     /**
      * On a page with the parameter {@code lowered}, lowers the budget of requests, and multiplies
-     * the count by which a service's page decides.
+     * the count by which a service's page decides. With {@code busy}, the map has more calls too,
+     * and a query with a limit on its scans gets the response of a sample that missed the failures.
      */
     private static final String LOWER_BUDGET =
             """
@@ -29,6 +30,18 @@ class EstimatesTest {
               const plain = window.fetch;
               window.fetch = async (address, options) => {
                 const response = await plain(address.replace('maxTraces=1000000', 'maxTraces=1000'), options);
+                if (location.search.includes('busy') && address.includes('api/map')) {
+                  const map = await response.json();
+                  map.edges.forEach((edge) => (edge.calls *= 1000));
+                  return Response.json(map);
+                }
+                if (address.includes('scan_traces')) {
+                  const { series } = await response.json();
+                  return Response.json({
+                    series: series.filter((one) => !JSON.stringify(one.labels).includes('failed')),
+                    message: 'Values are estimated from 1 of 9 scans of blocks: choose a shorter time to see all',
+                  });
+                }
                 if (!/metrics.query\\?.*by\\+%28resource.service.name%29/.test(address)) {
                   return response;
                 }
@@ -49,9 +62,12 @@ class EstimatesTest {
         for (int i = 0; i < 3_000; i++) {
             Shop.Made root = shop.root("till", "Pay", start + i * 50_000_000L, 10);
             Shop.Made cart = root.call("cart", "Serve", 1, 5);
-            root.request("db.local")
-                    .with(Traces.attribute("db.system", "mysql"))
+            Shop.Made query = root.request("db.local");
+            query.with(Traces.attribute("db.system", "mysql"))
                     .with(Traces.attribute("db.statement", "SELECT * FROM carts"));
+            if (i % 500 == 1) {
+                query.fail("deadlock", null);
+            }
             if (i % 100 == 0) {
                 cart.fail("busy", null);
                 root.fail("500", null);
@@ -98,6 +114,17 @@ class EstimatesTest {
         List<String> edge = browser.rows(".calls tbody tr").getFirst();
         assertThat(edge.get(2)).matches("about \\d,\\d00");
         assertThat(edge.get(3)).startsWith("30 ");
+    }
+
+    @Test
+    void theQueriesOfABusyServiceAreSampledButTheirErrorsAreExact(Browser browser) {
+        browser.open(tempo.address("/ui/?lowered=1&busy=1&p=service&service=till"));
+        browser.see(".queries tbody", "about 3,000");
+        browser.see(".queries tbody .wrongs", "6 ");
+        browser.awaitIdle();
+
+        assertThat(browser.countRequests("scan_traces")).isEqualTo(3);
+        assertThat(browser.count(".note")).isZero();
     }
 
     @Test
