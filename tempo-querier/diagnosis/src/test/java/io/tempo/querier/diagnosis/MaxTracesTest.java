@@ -270,9 +270,9 @@ class MaxTracesTest {
     void aRareServiceThatNobodyCallsKeepsItsSuccessfulRequests() throws Exception {
         SpanSource source = new SpanSource().withRandomIds(new Random(1));
         source.add(START, 12_000, server("web", 1))
-                .add(START, 3, server("backup", 1))
-                .add(START, 1, server("backup", 1).failing("disk full"))
-                .add(START, 2, server("report", 1, client("report", 1, server("web", 1))))
+                .add(START + 1, 3, server("backup", 1))
+                .add(START + 1, 1, server("backup", 1).failing("disk full"))
+                .add(START + 1, 2, server("report", 1, client("report", 1, server("web", 1))))
                 .inBlocks(_ -> 0);
 
         assertThat(map(source, SpanSource.PRESENT, ALL).nodes())
