@@ -179,24 +179,26 @@ public final class RouteWalk {
     /**
      * Returns the row of the span that best explains the time that the current request added to a
      * series, such as its time in a database. This is the longest span of the operation that took
-     * most of that time. Call it only from the visitor, while that series is being visited.
+     * most of that time, or for a series of calls, of the one that was called most often. Call it
+     * only from the visitor, while that series is being visited.
      */
     public int slowestSpan(int series) {
         Map<String, Long> byOperation = new HashMap<>();
+        boolean countsCalls = keys.get(series).kind() == Kind.CALLS;
         List<Integer> spans = new ArrayList<>();
         for (int span = entry; span != NONE; span = next[span]) {
             if (seriesOf[span] == series || callsOf[span] == series) {
                 spans.add(span);
                 byOperation.merge(
                         types[span].operation(),
-                        chunk.selfNanos(first + span),
+                        countsCalls ? 1 : chunk.selfNanos(first + span),
                         LongMath::saturatedAdd);
             }
         }
-        Comparator<Integer> byTime =
+        Comparator<Integer> byShare =
                 Comparator.comparing((Integer span) -> byOperation.get(types[span].operation()))
                         .thenComparingLong(span -> chunk.selfNanos(first + span));
-        return first + spans.stream().max(byTime).orElse(entry);
+        return first + spans.stream().max(byShare).orElse(entry);
     }
 
     private void link(SpanFacts spans, int from, int count) {

@@ -44,7 +44,7 @@ record DelayDescriber(
                         measured.hasMoreCalls() ? IncidentKind.MORE_CALLS : IncidentKind.SLOWER,
                         cause,
                         measured,
-                        title(measured, span.operation()),
+                        title(measured, span),
                         wording.harm(
                                 requests == 1 ? "was slow" : "were slow",
                                 requests,
@@ -73,9 +73,11 @@ record DelayDescriber(
         return SlowRequests.of(filteredTraces, detected.series().byStoredKey(buckets), expected);
     }
 
-    private String title(DelayAnomaly measured, String operation) {
-        if (measured.hasMoreCalls() && Statements.isIn(operation)) {
-            return wording.repeatedQuery(measured, operation);
+    private String title(DelayAnomaly measured, SlowRequests.Slowest span) {
+        if (measured.hasMoreCalls()
+                && span.service().equals(measured.subject().service())
+                && Statements.isIn(span.operation())) {
+            return wording.repeatedQuery(measured, span.operation());
         }
         Fault fault = detected.fault();
         List<MissingCalls.Callee> missing =

@@ -286,7 +286,8 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
                 inside,
                 ReportNumbers.change(before, inside)
                         + " calls a request, "
-                        + duration(delay).text());
+                        + duration(delay).text()
+                        + " in these calls");
     }
 
     private static Figure duration(DelayAnomaly delay) {
