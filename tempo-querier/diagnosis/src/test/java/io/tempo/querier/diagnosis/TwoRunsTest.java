@@ -141,6 +141,16 @@ class TwoRunsTest {
     }
 
     @Test
+    void aRareErrorAmongManyInternalRootsIsNoFinding() throws Exception {
+        Call task = PAGE.with(span -> span.setKind(SpanKind.SPAN_KIND_INTERNAL));
+        Call failed = task.failing("reset by peer");
+        assertThat(findings(thrice(task), List.of(task, task, failed))).hasSize(1);
+        SpanSource source =
+                new SpanSource().add(BEFORE, 101, task).add(NOW, 101, task).add(NOW, 1, failed);
+        assertThat(changes(source, true).findings()).isEmpty();
+    }
+
+    @Test
     void theRunsOfAJobDoNotCountAsManyRequests() throws Exception {
         Call job = PAGE.named("job").with(span -> span.setKind(SpanKind.SPAN_KIND_INTERNAL));
         SpanSource source = runs(thrice(page(1)), thrice(page(26)));

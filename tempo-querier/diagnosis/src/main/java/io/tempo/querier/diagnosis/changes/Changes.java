@@ -145,8 +145,7 @@ public final class Changes {
         tree = new CallTree(now, before);
         List<Difference> differences = new ArrayList<>();
         if (!before.traces().isEmpty()) {
-            boolean isSmall = RunChanges.isSmall(now) && RunChanges.isSmall(before);
-            differences.addAll(Differences.in(tree, sides, ofRuns && isSmall));
+            differences.addAll(Differences.in(tree, sides, ofRuns));
         }
         if (!ofRuns && current.query().equals(baseline.query()) && !current.overlaps(baseline)) {
             differences.addAll(RequestRates.in(sides, tree));

@@ -37,8 +37,7 @@ final class Differences {
 
     /** With {@code ofRuns}, it also finds the {@link RunChanges}. */
     static List<Difference> in(CallTree tree, ComparedSamples sides, boolean ofRuns) {
-        Optional<RunChanges> runs =
-                ofRuns ? Optional.of(new RunChanges(sides.before())) : Optional.empty();
+        Optional<RunChanges> runs = ofRuns ? RunChanges.between(sides) : Optional.empty();
         List<Difference> found = new ArrayList<>();
         List<OperationNodes> tested = new ArrayList<>();
         List<CallNode> all = tree.nodesWithRests();
@@ -57,7 +56,7 @@ final class Differences {
                         .or(
                                 () ->
                                         runs.filter(_ -> measure == TimeChange.Measure.SELF)
-                                                .flatMap(_ -> TimeChange.ofEveryCall(pooled)))
+                                                .flatMap(one -> one.slowdown(pooled)))
                         .ifPresent(found::add);
             }
             tested.add(pooled);
@@ -68,13 +67,8 @@ final class Differences {
         List<CallNode> called = all.stream().filter(CallChange::isComparable).toList();
         for (OperationNodes nodes :
                 grouped(tree, called, Differences::withParent, CallChange::varies, _ -> true)) {
-            OperationNodes certain = nodes.where(node -> ofRuns && RunChanges.hasOtherCount(node));
             CallChange.of(nodes, false)
-                    .or(
-                            () ->
-                                    certain.nodes().isEmpty()
-                                            ? Optional.empty()
-                                            : CallChange.of(certain, true))
+                    .or(() -> runs.flatMap(one -> one.otherCount(nodes)))
                     .ifPresent(found::add);
         }
         List<Difference> blamed = new ArrayList<>(found);

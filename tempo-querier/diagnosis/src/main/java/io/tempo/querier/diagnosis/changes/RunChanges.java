@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Finds what differs between two runs of an application without a test of significance. A developer
@@ -36,8 +37,10 @@ final class RunChanges {
     private record Failure(String service, String type, String message) {}
 
     private final Set<Failure> known = new HashSet<>();
+    private final boolean coversInternalRoots;
 
-    RunChanges(SampledRequests baseline) {
+    private RunChanges(SampledRequests baseline, boolean coversInternalRoots) {
+        this.coversInternalRoots = coversInternalRoots;
         for (WeightedTrace request : baseline.traces()) {
             // The baseline may end with the start-up of the next run.
             if (!request.details().request().getBackground()) {
@@ -48,14 +51,49 @@ final class RunChanges {
         }
     }
 
-    /** Returns whether a run has so few requests that a developer may have sent them. */
-    static boolean isSmall(SampledRequests run) {
-        double requests =
-                SampledRequests.withoutBackground(run.traces()).stream()
-                        .filter(one -> !one.details().request().getInternal())
-                        .mapToDouble(WeightedTrace::weight)
-                        .sum();
-        return requests <= MAX_REQUESTS && run.storedTraces() <= MAX_TRACES;
+    /** Returns empty if a run has more requests than a developer is likely to have sent. */
+    static Optional<RunChanges> between(ComparedSamples sides) {
+        boolean isSmall =
+                Math.max(sides.now().storedTraces(), sides.before().storedTraces()) <= MAX_TRACES
+                        && areFew(sides, false);
+        return isSmall
+                ? Optional.of(new RunChanges(sides.before(), areFew(sides, true)))
+                : Optional.empty();
+    }
+
+    /** Returns whether each run has few traces with an internal root, or few with another root. */
+    private static boolean areFew(ComparedSamples sides, boolean internal) {
+        return Stream.of(sides.now(), sides.before())
+                .allMatch(
+                        run ->
+                                SampledRequests.withoutBackground(run.traces()).stream()
+                                                .filter(one -> isInternal(one) == internal)
+                                                .mapToDouble(WeightedTrace::weight)
+                                                .sum()
+                                        <= MAX_REQUESTS);
+    }
+
+    private static boolean isInternal(WeightedTrace trace) {
+        return trace.details().request().getInternal();
+    }
+
+    /** Leaves frequent jobs, and other frequent internal roots, to the tests of significance. */
+    private OperationNodes covered(OperationNodes nodes) {
+        return nodes.where(
+                node ->
+                        coversInternalRoots
+                                || node.allVisits().noneMatch(one -> isInternal(one.request())));
+    }
+
+    /** Returns a slowdown of every call of an operation. */
+    Optional<Difference> slowdown(OperationNodes operation) {
+        return TimeChange.ofEveryCall(covered(operation));
+    }
+
+    /** Returns a constant change of the number of calls. */
+    Optional<Difference> otherCount(OperationNodes calls) {
+        OperationNodes changed = covered(calls).where(RunChanges::hasOtherCount);
+        return changed.nodes().isEmpty() ? Optional.empty() : CallChange.of(changed, true);
     }
 
     private static Failure errorOf(NodeCalls calls) {
@@ -72,7 +110,7 @@ final class RunChanges {
      */
     Optional<Difference> newErrors(OperationNodes operation) {
         List<NodeCalls> failed =
-                ErrorShares.visits(operation, CURRENT)
+                ErrorShares.visits(covered(operation), CURRENT)
                         .filter(
                                 one ->
                                         one.isOrigin()
@@ -123,7 +161,7 @@ final class RunChanges {
      * Returns whether a node had the same number of calls in each request of one run, and more in
      * each request of the other run, or fewer in each.
      */
-    static boolean hasOtherCount(CallNode node) {
+    private static boolean hasOtherCount(CallNode node) {
         DoubleSummaryStatistics now = countsOf(node, CURRENT);
         DoubleSummaryStatistics before = countsOf(node, BASELINE);
         return Math.min(now.getCount(), before.getCount()) >= MIN_REQUESTS
