@@ -80,7 +80,7 @@ export function comparingRuns({ previous, last }: Restart, { end }: Range): View
   return { against: 'before', selstart, selend, basestart, baseend, runs: 'true' };
 }
 
-export function isOfRuns({ selstart, basestart }: View, restart: Restart | undefined): boolean {
+function isOfRuns({ selstart, basestart }: View, restart: Restart | undefined): boolean {
   return restart !== undefined && basestart !== undefined && selstart === String(restart.last);
 }
 

@@ -63,6 +63,20 @@ function onlyPlaces(query: string): boolean {
   );
 }
 
+/** Whether the cause is only the status of the request itself, which its row already shows. */
+function isOnlyStatus(trace: FoundTrace): boolean {
+  const { cause, rootStatusCode, rootTraceName } = trace;
+  const { service, name } = requestOf(trace);
+  return (
+    cause?.message === `HTTP ${rootStatusCode}` &&
+    !cause.exceptionType &&
+    !cause.peer &&
+    !cause.waitingFor &&
+    cause.serviceName === service &&
+    [name, rootTraceName].includes(cause.name)
+  );
+}
+
 /** A link to a trace that highlights the search's matches in it. */
 export function traceLink(trace: FoundTrace, view: View, span?: string): string {
   return linkTo({
@@ -137,7 +151,7 @@ export function Results({ traces, view, chosen = [], onChoose, onOpen }: Props) 
               runs={unfolded ? undefined : fold.runs.get(trace.traceID)}
               view={view}
             />
-            {trace.cause && (
+            {trace.cause && !isOnlyStatus(trace) && (
               <a class="cause" href={traceLink(trace, view, trace.cause.spanID)}>
                 <Failure origin={trace.cause} label={outcomeLabel(trace)} />
               </a>

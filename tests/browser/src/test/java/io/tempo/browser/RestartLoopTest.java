@@ -138,6 +138,23 @@ class RestartLoopTest {
         assertThat(browser.count(".found > li")).isEqualTo(20);
     }
 
+    @Test
+    void aRowDoesNotRepeatItsStatusInASecondLine(Browser browser) throws Exception {
+        Shop shop = new Shop(++traces);
+        long start = (nowMillis - 60_000) * 1_000_000;
+        shop.root("orders", "GET /old", start, 5)
+                .with(number("http.response.status_code", 404))
+                .finish();
+        Shop.Made checkout = shop.root("orders", "POST /checkout", start, 5);
+        checkout.with(number("http.response.status_code", 500)).fail("coupon is null", null);
+        checkout.finish();
+        send(shop, 1);
+        browser.open(tempo.address("/ui/"));
+        browser.see(".found .what", "404");
+        browser.see(".found .cause", "coupon is null");
+        assertThat(browser.count(".found .cause")).isEqualTo(1);
+    }
+
     /** Sends the start-up of a process, eight runs of its job, and three requests to each route. */
     private void run(int pid, int secondsAgo, boolean isBroken) throws Exception {
         Shop shop = new Shop(++traces);
