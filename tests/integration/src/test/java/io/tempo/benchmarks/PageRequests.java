@@ -155,16 +155,25 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
                     filter.query.replace(
                             "}", "&& (" + (isLarge ? DATABASE_CALLS : calls) + ") } | ");
             String by = " by (" + SERVICE + ", span:operation";
-            String hints = ") with (exemplars=false, join=false)";
-            // PageCheck knows the totals of requests, not those of queries.
+            // The UI's sample, lowered in proportion to its budget.
+            String sample = isLarge ? ", scan_traces=" + maxTraces * 3 / 10 : "";
+            String count = "count_over_time()" + by + ", span:outcome) with (join=false";
+            requireOk(api, "query?", queries + count + sample + ")");
+            if (isLarge) {
+                String failed = queries.replace("} | ", "&& span:outcome = \"failed\" } | ");
+                requireOk(api, "query?", failed + count + ")");
+            }
+            String hints = ") with (exemplars=false, join=false" + sample + ")";
             for (String measure : List.of("rate()" + by + ", span:outcome", QUANTILES + by)) {
-                String question = ServerApi.question(queries + measure + hints, start, end);
-                int status =
-                        api.apply("/api/metrics/query_range?step=1&exact=true&" + question)
-                                .status();
-                require(status == 200, "no queries of the service");
+                requireOk(api, "query_range?step=1&exact=true&", queries + measure + hints);
             }
         }
+    }
+
+    /** {@link PageCheck} knows the totals of requests, but not those of database queries. */
+    private void requireOk(Api api, String route, String query) {
+        String uri = "/api/metrics/" + route + ServerApi.question(query, start, end);
+        require(api.apply(uri).status() == 200, "no result for " + query);
     }
 
     private void explore(Api api) {
