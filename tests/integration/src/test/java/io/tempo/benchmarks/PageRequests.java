@@ -63,7 +63,7 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
         String query =
                 spans()
                         + " | select(name, resource.service.name, status) with (details=true,"
-                        + " scan_traces=20000000)";
+                        + " jobs=true, excerpt=80, scan_traces=20000000)";
         JsonNode found = get(api, "/api/search?page=first&limit=" + SEARCH_LIMIT + "&", query);
         get(api, "/api/requests?shared=true&step=1&", spans());
         series(api, RELEASES);
