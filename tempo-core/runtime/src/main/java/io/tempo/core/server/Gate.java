@@ -13,7 +13,11 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.grpc.Status;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.channel.Channel;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.util.AttributeKey;
+import io.netty.util.concurrent.GlobalEventExecutor;
 import io.tempo.core.auth.AuthenticationException;
 import io.tempo.core.auth.Authenticator;
 import io.tempo.core.auth.Identity;
@@ -69,6 +73,9 @@ public final class Gate implements DecoratingHttpServiceFunction {
     private final List<Server> servers = new CopyOnWriteArrayList<>();
     private volatile boolean draining;
 
+    /** Connections whose last request was a query. Once closed, it closes those that are added. */
+    private final ChannelGroup idle = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
+
     /** A gate that counts its refusals in the registry. */
     public Gate(Rules rules, MeterRegistry metrics) {
         this.rules = rules;
@@ -99,11 +106,13 @@ public final class Gate implements DecoratingHttpServiceFunction {
     }
 
     /**
-     * From now on, closes a client's connection after its next response. A load balancer of
-     * connections, such as a Kubernetes service, can only then move the client to another instance.
+     * From now on, closes a client's connection after its next response, or at once if it is idle
+     * after a query, since Grafana does not retry a refused query. A load balancer of connections,
+     * such as a Kubernetes service, can only then move the client to another instance.
      */
     public void drainConnections() {
         draining = true;
+        var _ = idle.close();
     }
 
     /** The registry of the process that this gate guards. */
@@ -153,8 +162,12 @@ public final class Gate implements DecoratingHttpServiceFunction {
     HttpResponse admit(
             Access access, HttpService service, ServiceRequestContext ctx, HttpRequest request)
             throws Exception {
+        Channel connection = Objects.requireNonNull(ctx.log().partial().channel());
+        idle.remove(connection);
         if (draining && access != Access.INTERNAL) {
             var _ = ctx.initiateConnectionShutdown();
+        } else if (access == Access.READ) {
+            var _ = ctx.log().whenComplete().thenRun(() -> idle.add(connection));
         }
         RequestHeaders headers = request.headers();
         try {
