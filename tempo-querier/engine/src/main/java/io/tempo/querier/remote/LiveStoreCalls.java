@@ -87,7 +87,7 @@ final class LiveStoreCalls implements AutoCloseable {
                 String after = "no answer within " + timeout().toMillis() + " ms";
                 waiting.forEach(late -> unreachable(late.member, after));
                 break;
-            } else if (isOver(lastCall, client.config().partitionRing().hedgingDelay())) {
+            } else if (waiting.stream().allMatch(this::isOverdue)) {
                 waiting.forEach(slow -> client.avoid(slow.member));
                 callNext();
             }
@@ -108,6 +108,10 @@ final class LiveStoreCalls implements AutoCloseable {
             case Task.OfTables<?> _, Task.OfParts<?> _, FactTask _, JoinTask _, IndexTask<?> _ -> client.config().search().queryTimeout();
             case Task.OfTraces<?> task -> client.config().traceById().queryTimeout();
         };
+    }
+
+    private boolean isOverdue(Call call) {
+        return isOver(lastCall, client.hedgingDelay(call.member));
     }
 
     private static boolean isOver(long since, Duration time) {

@@ -26,6 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -162,6 +163,15 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
         Avoided since = avoided.get(address);
         return since != null
                 && System.nanoTime() - since.sinceNanos < backoff.after(since.failures).toNanos();
+    }
+
+    /**
+     * How long to wait for a live-store before another is asked too. It is shorter after a failure,
+     * because calls to the address of a deleted pod are neither answered nor refused.
+     */
+    Duration hedgingDelay(LiveStoreMember member) {
+        Duration delay = config.partitionRing().hedgingDelay();
+        return avoided.containsKey(member.address()) ? delay.dividedBy(10) : delay;
     }
 
     /** Asks other live-stores first until this one has answered, each time for twice as long. */

@@ -162,13 +162,7 @@ abstract class LiveStoresFixture {
         Server frontend = builder.build();
         frontend.start().join();
         open.add(frontend);
-        LiveStoreClient client =
-                new LiveStoreClient(
-                        settings,
-                        config(maxSend).backoffConfig(),
-                        channels(maxSend),
-                        () -> owners,
-                        doubts::incrementAndGet);
+        LiveStoreClient client = client(settings, maxSend);
         open.add(
                 new JobPuller(
                         new JobPuller.Settings(
@@ -181,6 +175,15 @@ abstract class LiveStoresFixture {
                         channels(16 << 20),
                         TestQueriers.of(kit.store, client),
                         workers));
+    }
+
+    LiveStoreClient client(QuerierConfig settings, int maxSend) throws Exception {
+        return new LiveStoreClient(
+                settings,
+                config(maxSend).backoffConfig(),
+                channels(maxSend),
+                () -> owners,
+                doubts::incrementAndGet);
     }
 
     TestLiveStore store(String instance, String zone) {

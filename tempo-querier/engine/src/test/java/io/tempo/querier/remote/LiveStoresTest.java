@@ -3,6 +3,7 @@ package io.tempo.querier.remote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tempo.core.ingest.kafka.LiveStoreMember;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.testing.Eventually;
@@ -108,6 +109,20 @@ final class LiveStoresTest extends LiveStoresFixture {
         assertComplete();
         a.gate.countDown();
         Eventually.value("no view is open", a.openViews::get, open -> open == 0);
+    }
+
+    @Test
+    void aLiveStoreThatFailedIsHedgedSoonerUntilItAnswers() throws Exception {
+        LiveStoreMember a = new LiveStoreMember("a", "zone-a", "a:9095");
+        LiveStoreMember b = new LiveStoreMember("b", "zone-b", "b:9095");
+        LiveStoreClient client = client(settings("", Duration.ofSeconds(3), LONG), 16 << 20);
+
+        client.unreachable(a, "connection refused");
+        assertThat(client.hedgingDelay(a)).hasMillis(300);
+        assertThat(client.hedgingDelay(b)).hasSeconds(3);
+
+        client.reached(a);
+        assertThat(client.hedgingDelay(a)).hasSeconds(3);
     }
 
     @Test
