@@ -23,7 +23,7 @@
 {{- end }}
 {{- $cpu := $pod.cpu | default (eq $target "all" | ternary "1" "250m") }}
 {{- if and $pod.cpuLimit (gt (include "tempo.millicpus" $cpu | int) (include "tempo.millicpus" $pod.cpuLimit | int)) }}
-  {{- fail (printf "%s requests %v of cpu, more than its cpuLimit of %v: lower cpu, or raise cpuLimit" $name $cpu $pod.cpuLimit) }}
+  {{- fail (printf "the workload %q has cpu %v, which is more than its cpuLimit %v: lower cpu, or raise cpuLimit" $name $cpu $pod.cpuLimit) }}
 {{- end }}
 {{- $memory := $pod.memory | default (eq $target "all" | ternary "2Gi" "1Gi") }}
 {{- $scratch := $pod.ephemeralStorage }}

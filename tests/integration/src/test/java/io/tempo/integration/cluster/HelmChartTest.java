@@ -281,7 +281,7 @@ class HelmChartTest {
     @Test
     void aCpuLimitBelowTheRequestIsRefused() throws Exception {
         assertThatThrownBy(() -> render("single: {cpuLimit: 500m}"))
-                .hasMessageContaining("all requests 1 of cpu, more than its cpuLimit of 500m");
+                .hasMessageContaining("has cpu 1, which is more than its cpuLimit 500m");
         render("single: {cpu: 500m, cpuLimit: 0.5}");
         assertThat(pods).hasSize(1);
     }
