@@ -57,10 +57,9 @@ public final class GrpcChannels implements AutoCloseable {
      */
     public static GrpcChannels of(String key, GrpcClientConfig config, InternalToken token)
             throws IOException {
-        Duration connect = config.connectTimeout();
         ClientFactoryBuilder builder =
                 ClientFactory.builder()
-                        .connectTimeout(connect.isZero() ? DEFAULT_CONNECT_TIMEOUT : connect)
+                        .connectTimeout(connectTimeout(config))
                         .pingInterval(PING_INTERVAL)
                         .idleTimeout(Duration.ofMinutes(1));
         if (config.tlsEnabled()) {
@@ -73,13 +72,17 @@ public final class GrpcChannels implements AutoCloseable {
         }
     }
 
+    private static Duration connectTimeout(GrpcClientConfig config) {
+        return config.connectTimeout().isZero() ? DEFAULT_CONNECT_TIMEOUT : config.connectTimeout();
+    }
+
     private static String reason(Throwable e) {
         return e.getCause() == null ? e.getMessage() : e.getMessage() + ": " + e.getCause();
     }
 
     /**
      * A client of one server; cheap, as clients share connections. A host without an address is
-     * looked up for each call, which fails as unavailable if the host is not found.
+     * looked up for each call, which fails as unavailable if the host is not found within {@code connect_timeout}.
      *
      * @param server where it is; with TLS, its certificate must be for the host's name even where
      *     the address is given, or for {@code tls_server_name}
@@ -109,7 +112,7 @@ public final class GrpcChannels implements AutoCloseable {
                 config.tlsEnabled() && !name.isEmpty() ? Endpoint.of(name, server.port()) : server;
         return server.hasIpAddr()
                 ? named.withIpAddr(server.ipAddr())
-                : new DynamicEndpointGroup(_ -> new HostLookup(server.host(), named));
+                : new DynamicEndpointGroup(_ -> new HostLookup(server.host(), named, connectTimeout(config)));
     }
 
     /**

@@ -6,11 +6,16 @@ import com.linecorp.armeria.client.endpoint.EndpointSelector;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
  * Looks a host up for each call, through the JVM, which caches addresses for {@code
@@ -18,13 +23,17 @@ import java.util.concurrent.ScheduledExecutorService;
  * dial the old address of a pod that has been replaced.
  *
  * @param server gives the port, and the name that the server's certificate must have
+ * @param timeout how long a call waits for the address
  */
-record HostLookup(String host, Endpoint server) implements EndpointSelector {
+record HostLookup(String host, Endpoint server, Duration timeout) implements EndpointSelector {
 
     /** A lookup blocks, and callers may be event loops. */
     private static final Executor THREADS =
             Executors.newCachedThreadPool(
                     Thread.ofPlatform().name("lookup-", 0).daemon().factory());
+
+    /** Calls share a host's running lookup, so that a hanging DNS server blocks only one thread. */
+    private static final Map<String, CompletableFuture<String>> RUNNING = new ConcurrentHashMap<>();
 
     @Override
     public Endpoint selectNow(ClientRequestContext call) {
@@ -35,14 +44,29 @@ record HostLookup(String host, Endpoint server) implements EndpointSelector {
     @SuppressWarnings("deprecation") // It is the method that a selector must implement.
     public CompletableFuture<Endpoint> select(
             ClientRequestContext call, ScheduledExecutorService timer, long timeoutMillis) {
-        return CompletableFuture.supplyAsync(this::lookUp, THREADS);
+        return RUNNING.computeIfAbsent(
+                        host, _ -> CompletableFuture.supplyAsync(this::lookUp, THREADS))
+                .thenApply(server::withIpAddr)
+                .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionallyCompose(
+                        failure ->
+                                CompletableFuture.failedFuture(
+                                        failure instanceof TimeoutException
+                                                ? new UnknownHostException(
+                                                        host
+                                                                + ": no answer from DNS within "
+                                                                + timeout.toMillis()
+                                                                + " ms")
+                                                : failure));
     }
 
-    private Endpoint lookUp() {
+    private String lookUp() {
         try {
-            return server.withIpAddr(InetAddress.getAllByName(host)[0].getHostAddress());
+            return InetAddress.getAllByName(host)[0].getHostAddress();
         } catch (UnknownHostException e) {
             throw new CompletionException(e);
+        } finally {
+            RUNNING.remove(host);
         }
     }
 }

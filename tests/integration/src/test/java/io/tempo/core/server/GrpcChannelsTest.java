@@ -149,6 +149,31 @@ class GrpcChannelsTest {
         }
     }
 
+    /** Prints how many calls fail and how many threads they leave, while lookups never end. */
+    static final class HangingLookup {
+        public static void main(String[] arguments) throws IOException {
+            var client =
+                    configured("connect_timeout: 10ms")
+                            .client(
+                                    Endpoint.of("pod.test", 9095),
+                                    RecentJobsGrpc.RecentJobsBlockingStub.class);
+            List<Status.Code> failures = new ArrayList<>();
+            for (int call = 0; call < 3; call++) {
+                try {
+                    var _ = client.run(RecentJob.getDefaultInstance());
+                } catch (StatusRuntimeException e) {
+                    failures.add(e.getStatus().getCode());
+                }
+            }
+            long threads =
+                    Thread.getAllStackTraces().keySet().stream()
+                            .filter(thread -> thread.getName().startsWith("lookup-"))
+                            .count();
+            System.out.println(failures + " " + threads);
+            Runtime.getRuntime().halt(0);
+        }
+    }
+
     private static int ask(GrpcChannels channels, Endpoint where, int letters) throws IOException {
         return channels.client(where, RecentJobsGrpc.RecentJobsBlockingStub.class)
                 .run(RecentJob.newBuilder().setFloorNanos(letters).build())
@@ -196,6 +221,21 @@ class GrpcChannelsTest {
                         .start(folder.resolve(port + ".log"))) {
             caller.awaitEnd();
             assertThat(caller.output()).contains("[127.0.0.1, UNAVAILABLE, 127.0.0.2]");
+        }
+    }
+
+    @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "needs a named pipe")
+    void callsFailAndShareOneThreadWhileALookupHangs() throws Exception {
+        // Nothing writes to this pipe, so the JVM never finishes reading its hosts.
+        Path hosts = folder.resolve("pipe.hosts");
+        assertThat(new ProcessBuilder("mkfifo", hosts.toString()).start().waitFor()).isZero();
+        try (ChildJvm caller =
+                ChildJvm.of(HangingLookup.class)
+                        .options("-Djdk.net.hosts.file=" + hosts)
+                        .start(folder.resolve("pipe.log"))) {
+            caller.awaitEnd();
+            assertThat(caller.output()).contains("[UNAVAILABLE, UNAVAILABLE, UNAVAILABLE] 1");
         }
     }
 
