@@ -51,7 +51,7 @@ abstract class ClientCommand implements Callable<Integer> {
 
     @Override
     public final Integer call() throws CommandFailedException {
-        Terminal terminal = display.terminal();
+        Terminal terminal = display.terminal(defaultWidth());
         PrintWriter out = spec.commandLine().getOut();
         try (TempoApi opened = connection.open()) {
             api = opened;
@@ -95,5 +95,10 @@ abstract class ClientCommand implements Callable<Integer> {
     /** The command line is wrong. */
     final ParameterException wrong(String message) {
         return new ParameterException(spec.commandLine(), message);
+    }
+
+    /** The width of the output if the user gives none. */
+    int defaultWidth() {
+        return Terminal.USUAL;
     }
 }

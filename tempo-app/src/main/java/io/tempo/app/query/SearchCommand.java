@@ -148,6 +148,12 @@ final class SearchCommand extends ApiCommand {
                 : List.of();
     }
 
+    /** IDs and times take most of 100 columns, which would leave too few for a route. */
+    @Override
+    int defaultWidth() {
+        return 140;
+    }
+
     @Override
     void show(JsonNode answer, Terminal terminal, PrintWriter out) {
         // Selected attributes are on the spans.

@@ -31,8 +31,7 @@ final class SearchText {
                         new Table.Column("DURATION", true, 0),
                         new Table.Column("MATCHED", true, 0),
                         new Table.Column("SERVICE", false, 12),
-                        // From the default width on, a long line is better than a cut route.
-                        new Table.Column("ROOT SPAN", false, terminal.width() < Terminal.USUAL ? 12 : 48));
+                        new Table.Column("ROOT SPAN", false, 12));
         for (JsonNode trace : traces) {
             table.add(
                     trace.path("traceID").asText(),

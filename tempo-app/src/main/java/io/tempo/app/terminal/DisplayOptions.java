@@ -19,7 +19,7 @@ public final class DisplayOptions {
             names = "--width",
             defaultValue = "0",
             paramLabel = "COLUMNS",
-            description = "width of the output (default: COLUMNS, or 100)")
+            description = "width of the output (default: COLUMNS, or 100; for a search, 140)")
     private int width;
 
     @Option(
@@ -37,6 +37,11 @@ public final class DisplayOptions {
     }
 
     public Terminal terminal() {
+        return terminal(Terminal.USUAL);
+    }
+
+    /** Takes the width that applies if neither {@code --width} nor {@code COLUMNS} gives one. */
+    public Terminal terminal(int defaultWidth) {
         if (width != 0 && (width < Terminal.NARROWEST || width > Terminal.WIDEST)) {
             throw new ParameterException(
                     spec.commandLine(),
@@ -60,7 +65,7 @@ public final class DisplayOptions {
                     }
                 };
         return new Terminal(
-                width == 0 ? Terminal.width(System.getenv("COLUMNS")) : width,
+                width == 0 ? Terminal.width(System.getenv("COLUMNS"), defaultWidth) : width,
                 colored,
                 canShow("├█…"),
                 ZoneId.systemDefault());

@@ -41,10 +41,10 @@ public record Terminal(int width, boolean colored, boolean unicode, ZoneId zone)
         }
     }
 
-    /** The width that the environment gives. */
-    public static int width(String columns) {
+    /** The width that the environment gives, or else the default. */
+    public static int width(String columns, int defaultWidth) {
         if (columns == null || !columns.matches("[0-9]{1,5}")) {
-            return USUAL;
+            return defaultWidth;
         }
         return Math.clamp(Integer.parseInt(columns), NARROWEST, WIDEST);
     }
