@@ -91,6 +91,9 @@ export function useFollowing(
         const isBusy = latest.current.state.settled !== undefined;
         // A slow query keeps the server busy for no more than a tenth of the time. A single slow response is ignored.
         await pauseUntilIdle(Math.max(isBusy ? BUSY_EVERY_MILLIS : EVERY_MILLIS, 10 * Math.min(...took)));
+        if (signal.aborted) {
+          return;
+        }
         let began = performance.now();
         try {
           isDue ||= isBusy || (await hasNews(latest.current.state));

@@ -86,6 +86,7 @@ class RestartLoopTest {
             shop.root("orders", "GET /burst", System.currentTimeMillis() * 1_000_000, 5).finish();
             send(shop, 2);
         }
+        browser.awaitIdle();
         // The page's own timer would fire before this one, which is set later and is longer.
         double[] requests =
                 browser.measure(

@@ -264,7 +264,11 @@ class LifecycleModelTest {
     @Test
     @FullSuite
     void shortBucketOutageDoublesNoSpans() throws IOException {
-        check("BUCKET_LOG,2,STALL_BUCKET:2,CHECK_AT_REST", REFUSED_BY_THE_ONLY_STALLED_LOG);
+        // The owner's log stalls alone only if the owner receives the first request itself.
+        check(
+                "BUCKET_LOG,2,STALL_BUCKET:1,STALL_BUCKET:2,STALL_BUCKET:3,STALL_BUCKET:4,"
+                        + "STALL_BUCKET:5,STALL_BUCKET:6,CHECK_AT_REST",
+                REFUSED_BY_THE_ONLY_STALLED_LOG);
     }
 
     @Test
