@@ -243,8 +243,8 @@ class RedactionTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"false, false", "true, false", "false, true"})
-    void aRestoredBlockIsNotTakenForALaterOne(boolean isPutBackAsLive, boolean isListTruncated)
+    @CsvSource({"false, ", "true, ", "false, 20", "false, 0"})
+    void aRestoredBlockIsNotTakenForALaterOne(boolean isPutBackAsLive, Integer truncatedListBytes)
             throws IOException {
         UUID old = simulation.block(1, 11).blockId();
         Map<String, byte[]> backup = simulation.takeAway(old);
@@ -257,9 +257,10 @@ class RedactionTest {
         assertThat(now(first, redaction).state()).isEqualTo(State.DELETING);
         first.scheduler.close();
 
-        if (isListTruncated) {
+        if (truncatedListBytes != null) {
             String key = "tenant/" + redaction.id() + "/earlier-blocks";
-            simulation.objects.put(key, Arrays.copyOf(simulation.objects.get(key), 20));
+            byte[] list = simulation.objects.get(key);
+            simulation.objects.put(key, Arrays.copyOf(list, truncatedListBytes));
         }
         simulation.takeAway(simulation.live().getFirst().blockId());
         if (isPutBackAsLive) {

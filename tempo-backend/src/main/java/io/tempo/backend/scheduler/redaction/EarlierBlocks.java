@@ -25,12 +25,14 @@ import java.util.stream.Collectors;
  * Every other block has only later spans of the traces.
  *
  * <p>The ids are stored in {@code <tenant>/<redaction>/earlier-blocks}, one a line, so that the
- * next lease holder knows them. Thread-safe; one thread stores.
+ * next lease holder knows them. The last line is {@value #END}, without which the object has been
+ * truncated. Thread-safe; one thread stores.
  */
 final class EarlierBlocks {
 
     private static final Logger LOG = LoggerFactory.getLogger(EarlierBlocks.class);
     private static final Pattern ID = Pattern.compile("[0-9a-f-]{36}");
+    private static final String END = "end";
 
     private final ObjectStore objects;
     private final String key;
@@ -56,7 +58,8 @@ final class EarlierBlocks {
         } catch (NoSuchObjectException none) {
             return;
         }
-        if (ids.removeIf(ID.asMatchPredicate().negate())) {
+        boolean isTruncated = !ids.remove(END);
+        if (ids.removeIf(ID.asMatchPredicate().negate()) || isTruncated) {
             LOG.warn("{} is damaged, and is completed from the block list", key);
         } else {
             stored = ids.size();
@@ -91,7 +94,11 @@ final class EarlierBlocks {
     void store() throws IOException {
         int count = ids.size();
         if (count != stored) {
-            String lines = ids.stream().sorted().collect(Collectors.joining("\n"));
+            String lines =
+                    ids.stream()
+                            .sorted()
+                            .map(id -> id + "\n")
+                            .collect(Collectors.joining("", "", END));
             objects.put(key, lines.getBytes(StandardCharsets.US_ASCII));
             stored = count;
         }
