@@ -12,11 +12,17 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
+import java.util.logging.StreamHandler;
 
 /** A store whose volume goes away, which renaming its folder imitates. */
 class StoreIdentityTest {
@@ -165,6 +171,29 @@ class StoreIdentityTest {
         }
         unmount();
         assertAllCallsFail("delete " + note);
+    }
+
+    @Test
+    void anUnwritableNoteIsWarnedOfOnce() throws IOException {
+        Path unwritable = Files.createFile(away).resolve("last-store");
+        ByteArrayOutputStream log = new ByteArrayOutputStream();
+        StreamHandler handler = new StreamHandler(log, new SimpleFormatter());
+        handler.setLevel(Level.WARNING);
+        Logger logger = Logger.getLogger(StoreIdentity.class.getName());
+        logger.addHandler(handler);
+        try {
+            start(Optional.of(unwritable));
+            for (int round = 0; round < 40; round++) {
+                identity.maintain();
+            }
+        } finally {
+            logger.removeHandler(handler);
+            handler.close();
+        }
+
+        assertThat(log.toString(StandardCharsets.UTF_8))
+                .containsOnlyOnce("cannot write " + unwritable);
+        assertThat(keys()).containsExactly("t/old");
     }
 
     @Test
