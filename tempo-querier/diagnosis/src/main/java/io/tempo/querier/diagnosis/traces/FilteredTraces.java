@@ -10,12 +10,10 @@ import io.tempo.core.counts.Expansion;
 import io.tempo.core.index.facts.HashIndex;
 import io.tempo.core.index.facts.SeriesList;
 import io.tempo.core.search.TraceMatch;
-import io.tempo.core.split.SourceId;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.facts.CallCounts;
-import io.tempo.querier.facts.CountCalls;
 import io.tempo.querier.facts.CountRoutes;
 import io.tempo.querier.facts.CountSpans;
 import io.tempo.querier.facts.CountTraces;
@@ -25,8 +23,6 @@ import io.tempo.querier.facts.ReportNumbers;
 import io.tempo.querier.facts.StratumSizes;
 import io.tempo.querier.facts.SumStoredCounts;
 import io.tempo.querier.facts.TraceCounts;
-import io.tempo.querier.facts.join.FragmentJoin;
-import io.tempo.querier.facts.join.JoinedTrace;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
@@ -39,21 +35,18 @@ import io.tempo.querier.plan.ReadPlanner;
 import io.tempo.querier.plan.SampleLimit;
 
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
  * The traces that a time range and a filter select, and their counts. The diagnosis also draws its
  * samples from them. The traces are counted from the facts in the blocks' indexes, without reading
- * spans. Jobs count the traces that lie wholly in one block. Split traces are joined and counted in
- * the query-frontend, or {@linkplain JoinGroups in queriers}. The {@link FactPlan} says by which
- * factor each block's counts are scaled up, and {@link #marked} says which counts are estimates.
+ * spans, by {@link TraceCounter} and {@link SpanCounts}. The {@link FactPlan} says by which factor
+ * each block's counts are scaled up, and {@link #marked} says which counts are estimates.
  *
  * <p>If the request {@linkplain DiagnosisSession#limitTo limits its traces}, a share of them is
  * read, and all {@linkplain #withAllErrors traces with errors} in a second plan. The counts of this
@@ -365,79 +358,20 @@ public final class FilteredTraces {
         JoinedSplitTraces joined = reader.joined();
         // All errors of such a sample are counted separately, so it needs only the frequent ones.
         TraceCounts all = new TraceCounts(spec, errorBytes() / (readsShareOfAllTraces() ? 2 : 1));
-        SelectedTraces whole = undecided();
-        SplitTraceFilter splitFilter =
-                selectedTraces == null && !filter.isEverything()
-                        ? new SplitTraceFilter(filter, joined)
-                        : null;
-        CountTraces query =
-                splitFilter == null
-                        ? new CountTraces(whole, spec, List.of(), false, withErrorDetails)
-                        : splitFilter.countQuery(whole, spec, withErrorDetails);
-        countWhole(query, splitFilter, all);
-        selectedTraces =
-                splitFilter == null ? selectedTraces() : splitFilter.decide(whole, session);
+        TraceCounter counter =
+                new TraceCounter(session, filter, reader, spec, withErrorDetails, all);
+        if (selectedTraces == null && !filter.isEverything()) {
+            selectedTraces = counter.addWholeAndTestSplit(undecided(), joined);
+        } else {
+            counter.addWhole(undecided());
+        }
+        SelectedTraces selected = selectedTraces();
         if (!spec.kinds().isEmpty()) {
-            addSplit(joined, all);
-            joined.countOthers(reader, selectedTraces, spec, withErrorDetails, all::add);
+            counter.addSplit(selected, joined);
         }
         session.keep(all.memoryBytes());
         counts = all;
         return all;
-    }
-
-    /**
-     * Adds the traces that lie in one source; {@code splitFilter} is null unless it is to be
-     * tested.
-     */
-    private void countWhole(CountTraces query, SplitTraceFilter splitFilter, TraceCounts all)
-            throws InterruptedException {
-        reader.ask(
-                query,
-                splitFilter != null,
-                (source, answer) -> {
-                    if (readPlan().weightOf(source.id()) > 0) {
-                        all.add(answer, readPlan().expansionOf(source.id(), spec));
-                    }
-                    if (splitFilter != null) {
-                        splitFilter.add(answer.list());
-                    }
-                    session.hold(all.memoryBytes());
-                });
-    }
-
-    private void addSplit(JoinedSplitTraces joined, TraceCounts all) {
-        boolean countsAll = spec.counts(Kind.TRACE) || spec.counts(Kind.REQUEST);
-        // The join may be that of a much longer range.
-        IntStream selected =
-                IntStream.range(0, joined.size())
-                        .filter(
-                                trace ->
-                                        joined.hasErrors(trace)
-                                                || (countsAll && joined.overlaps(trace, filter)))
-                        .filter(trace -> selectedTraces.selects(joined.key(trace)));
-        TraceCounts.JoinedCounter unscaled = all.counter(selectedTraces, withErrorDetails);
-        Map<SourceId, IntStream.Builder> scaled = new LinkedHashMap<>();
-        selected.forEach(
-                number -> {
-                    JoinedTrace trace = joined.get(number);
-                    double weight = readPlan().weightOf(trace);
-                    if (weight == 1) {
-                        unscaled.add(trace);
-                    } else if (weight > 0) {
-                        scaled.computeIfAbsent(trace.countedSource(), _ -> IntStream.builder())
-                                .add(number);
-                    }
-                });
-        // Each block is scaled differently. Counting one at a time keeps the memory bounded.
-        scaled.forEach(
-                (source, traces) -> {
-                    TraceCounts own = new TraceCounts(spec, session.countBudget());
-                    traces.build()
-                            .mapToObj(joined::get)
-                            .forEach(own.counter(selectedTraces, withErrorDetails)::add);
-                    all.add(own, readPlan().expansionOf(source, spec));
-                });
     }
 
     /** Returns whether all traces of the range were read, and the filter was tested on each. */
@@ -636,51 +570,18 @@ public final class FilteredTraces {
         SelectedTraces selected = selectedTraces();
         KeyBloomFilter parents =
                 withCalls ? reader.listing().orphans().parents() : KeyBloomFilter.NONE;
-        CountTable spans = new CountTable(kinds, session.countBudget());
-        CallCounts calls = new CallCounts(session.countBudget());
-        CountSpans query = new CountSpans(selected, kinds, withCalls, parents, withSharedIds);
-        if (reader.isJoinedInQueriers() && !parents.isEmpty()) {
-            reader.join(
-                    selected.window(),
-                    orphans -> Optional.of(new CountCalls(orphans.narrow(query))),
-                    (_, result) -> {
-                        spans.add(result.spans());
-                        calls.add(result.calls(), 1);
-                        session.hold(spans.memoryBytes() + calls.memoryBytes());
-                    });
-        } else {
-            countSpansHere(query, spans, calls);
-        }
-        session.keep(spans.memoryBytes() + calls.memoryBytes());
+        SpanCounts spans =
+                SpanCounts.count(
+                        session,
+                        reader,
+                        new CountSpans(selected, kinds, withCalls, parents, withSharedIds));
         if (withOperations) {
-            operations = isLimited() ? spans.withErrorsOf(withAllErrors().operations()) : spans;
+            operations =
+                    isLimited()
+                            ? spans.operations().withErrorsOf(withAllErrors().operations())
+                            : spans.operations();
         }
-        return calls;
-    }
-
-    private void countSpansHere(CountSpans query, CountTable spans, CallCounts calls)
-            throws InterruptedException {
-        List<FragmentJoin.SourceRows> boundarySpans = new ArrayList<>();
-        long[] boundarySpanBytes = {0};
-        reader.ask(
-                query,
-                !query.parents().isEmpty(),
-                (source, answer) -> {
-                    double weight = readPlan().weightOf(source.id());
-                    if (weight > 0) {
-                        spans.add(
-                                answer.countTable(),
-                                readPlan().expansionOf(source.id(), query.spec()));
-                    }
-                    calls.add(answer.calls(), weight);
-                    boundarySpans.add(JoinedSplitTraces.sourceOf(source, answer.fragments()));
-                    session.holdJoin(boundarySpanBytes[0] += 2 * answer.fragments().memoryBytes());
-                    session.hold(spans.memoryBytes() + calls.memoryBytes());
-                });
-        calls.addLinks(
-                new FragmentJoin(boundarySpans),
-                query.spec(),
-                source -> query.selectedTraces().weightOfSplit() * readPlan().weightOf(source));
+        return spans.calls();
     }
 
     /** Returns whether any of the traces counted so far was sampled before it was stored. */
@@ -701,7 +602,7 @@ public final class FilteredTraces {
      * stored. {@code read} is the weight that every count has anyway, such as 5 if the diagnosis
      * reads only a fifth of the stored traces. Any higher weight must come from earlier sampling.
      */
-    static boolean hasThresholds(CountTable countTable, double read) {
+    private static boolean hasThresholds(CountTable countTable, double read) {
         return countTable.tallies().keySet().stream()
                 .anyMatch(one -> one.adjustedCount() > 1.001 * read);
     }
