@@ -5,34 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.Traces;
 
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.io.TempDir;
 
-import java.nio.file.Path;
 import java.util.List;
 
 /** The map of many services, and of calls that no span answers. */
-@ExtendWith(ShopInBrowser.class)
 @FullSuite
-class LargeMapTest {
+class LargeMapTest extends WithEmptyServer {
 
     private final long start = (System.currentTimeMillis() - 120_000) * 1_000_000;
     private final Shop shop = new Shop(1);
-    private RunningTempo tempo;
-
-    @BeforeEach
-    void start(@TempDir Path data) throws Exception {
-        tempo = new RunningTempo(data);
-    }
-
-    @AfterEach
-    void stop(Browser browser) {
-        browser.open("about:blank");
-        tempo.close();
-    }
 
     @Test
     void theBusiestAndTheFailingConnectionsComeFirst(Browser browser) throws Exception {

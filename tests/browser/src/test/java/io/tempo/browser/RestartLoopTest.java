@@ -10,37 +10,19 @@ import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.core.testing.FullSuite;
 
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 
-import java.nio.file.Path;
 import java.util.UUID;
 
 /** A developer restarts an application that has an embedded database and a scheduled job. */
-@ExtendWith(ShopInBrowser.class)
 @FullSuite
-class RestartLoopTest {
+class RestartLoopTest extends WithEmptyServer {
 
     private static final String NAMES = "select name from customers where id = ?";
 
     private final long nowMillis = System.currentTimeMillis();
-    private RunningTempo tempo;
     private int traces;
-
-    @BeforeEach
-    void start(@TempDir Path data) throws Exception {
-        tempo = new RunningTempo(data);
-    }
-
-    @AfterEach
-    void stop(Browser browser) {
-        browser.open("about:blank");
-        tempo.close();
-    }
 
     @Test
     void theSearchBoxKeepsItsTextAndAnotherWordNarrows(Browser browser) throws Exception {
