@@ -63,13 +63,14 @@ final class BucketFiles {
                 .toList();
     }
 
-    /** Prints how many blocks were written, and how many of them merges have replaced. */
-    static void printMerges(Path blocks) {
-        List<File> data =
-                files(blocks).stream().filter(file -> file.getName().endsWith(".parquet")).toList();
-        System.out.printf(
-                "%d blocks were written; merges have replaced %d%n",
-                data.size(), data.stream().filter(BucketFiles::isReplaced).count());
+    /** Says how many blocks are live, and how many compaction has replaced. */
+    static String blockCounts(Path blocks) {
+        long replaced =
+                files(blocks).stream()
+                        .filter(file -> file.getName().endsWith(".parquet") && isReplaced(file))
+                        .count();
+        return "%d blocks are live; compaction has replaced %d"
+                .formatted(liveBlocks(blocks).size(), replaced);
     }
 
     private static boolean isReplaced(File ofBlock) {

@@ -13,6 +13,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.PriorityBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -28,6 +29,7 @@ final class FleetSender {
     private final String tenant;
     private final List<Long> millis = new ArrayList<>();
     private long spans;
+    private long bytes;
     private long refusals;
     private final List<IOException> failures = new ArrayList<>();
 
@@ -46,15 +48,29 @@ final class FleetSender {
     /**
      * What was sent.
      *
+     * @param bytes of the acknowledged requests
      * @param refusals answers that made a request repeat
      * @param failures of the requests that were given up; their spans are not counted
      * @param p99Millis of the time from sending a request to its acknowledgement
      */
-    record Sent(long spans, long refusals, List<IOException> failures, long p99Millis) {}
+    record Sent(
+            long spans, long bytes, long refusals, List<IOException> failures, long p99Millis) {}
 
     /** Returns when all spans are acknowledged. Pods export at an interval. */
     static Sent send(ServerApi api, long spansPerSecond, Duration length, Duration interval)
             throws InterruptedException, ExecutionException {
+        FleetSender sender = new FleetSender(api);
+        sender.send(fleet(spansPerSecond, length, interval));
+        Sent sent = sender.takeSent();
+        if (!sent.failures.isEmpty()) {
+            throw new ExecutionException(sent.failures.getFirst());
+        }
+        return sent;
+    }
+
+    /** Returns the fleet's requests from now on. Pods export at an interval. */
+    static Iterator<BusyFleet.Request> fleet(
+            long spansPerSecond, Duration length, Duration interval) {
         BusyFleet fleet =
                 new BusyFleet(
                         System.nanoTime(),
@@ -62,12 +78,18 @@ final class FleetSender {
                         Instant.now(),
                         length,
                         interval);
-        FleetSender sender = new FleetSender(api);
-        sender.send(Stream.generate(fleet::next).takeWhile(Objects::nonNull).iterator());
-        Sent sent = sender.takeSent();
-        if (!sent.failures.isEmpty()) {
-            throw new ExecutionException(sent.failures.getFirst());
-        }
+        return Stream.generate(fleet::next).takeWhile(Objects::nonNull).iterator();
+    }
+
+    /** As {@link #send(Iterator)}, in a thread of its own. */
+    Future<?> start(Iterator<BusyFleet.Request> requests) {
+        FutureTask<Void> sent =
+                new FutureTask<>(
+                        () -> {
+                            send(requests);
+                            return null;
+                        });
+        Thread.ofPlatform().daemon().start(sent);
         return sent;
     }
 
@@ -109,6 +131,7 @@ final class FleetSender {
             synchronized (this) {
                 millis.add(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
                 spans += request.spans();
+                bytes += request.body().length;
                 refusals += refused;
             }
         } catch (IOException e) {
@@ -133,12 +156,14 @@ final class FleetSender {
         Sent sent =
                 new Sent(
                         spans,
+                        bytes,
                         refusals,
                         List.copyOf(failures),
                         millis.isEmpty() ? 0 : millis.get(millis.size() * 99 / 100));
         millis.clear();
         failures.clear();
         spans = 0;
+        bytes = 0;
         refusals = 0;
         return sent;
     }

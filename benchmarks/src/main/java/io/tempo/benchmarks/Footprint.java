@@ -19,6 +19,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /** Measures what a server costs that has little to do. */
@@ -45,13 +46,14 @@ final class Footprint implements Callable<Integer> {
     private int emptySeconds = 60;
 
     @Option(names = "--seconds", description = "seconds of sending")
-    private int loadSeconds = 360;
+    private int loadSeconds = 1800;
 
     @Option(names = "--idle", description = "seconds after the queries")
     private int idleSeconds = 180;
 
     /** A running server, and its starts. */
-    private record Side(ServerApi api, MeasuredServer server, double firstReadySeconds) {}
+    private record Side(
+            ServerApi api, MeasuredServer server, double firstReadySeconds, Path blocks) {}
 
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
@@ -87,7 +89,8 @@ final class Footprint implements Callable<Integer> {
             first.process().waitFor(STOP_SECONDS, TimeUnit.SECONDS);
             first.kill();
         }
-        return new Side(setup.api(), setup.start(), firstReadySeconds);
+        return new Side(
+                setup.api(), setup.start(), firstReadySeconds, folder.resolve("data/blocks"));
     }
 
     private String measure(Side side) throws IOException, InterruptedException, ExecutionException {
@@ -99,14 +102,21 @@ final class Footprint implements Callable<Integer> {
         double cpu = server.cpuSeconds();
         FleetSender.Sent sent;
         long loaded;
-        try (ExecutorService sampler = Executors.newSingleThreadExecutor()) {
+        double warmCpu;
+        int warmUpSeconds = Math.min(IngestPeriods.PERIOD_SECONDS, loadSeconds / 2);
+        try (ScheduledExecutorService sampler = Executors.newScheduledThreadPool(2)) {
+            Future<Double> warm =
+                    sampler.schedule(server::cpuSeconds, warmUpSeconds, TimeUnit.SECONDS);
             Future<Long> samples = sampler.submit(() -> medianOfSecondHalf(server, loadSeconds));
             sent =
                     FleetSender.send(
                             side.api, rate, Duration.ofSeconds(loadSeconds), Duration.ofSeconds(5));
             loaded = samples.get();
+            warmCpu = warm.get();
         }
-        double loadShare = (server.cpuSeconds() - cpu) / loadSeconds;
+        double warmUpShare = (warmCpu - cpu) / warmUpSeconds;
+        double loadShare = (server.cpuSeconds() - warmCpu) / (loadSeconds - warmUpSeconds);
+        String blockCounts = BucketFiles.blockCounts(side.blocks);
 
         double searchSeconds = query(side.api, start, sent.spans());
         cpu = server.cpuSeconds();
@@ -114,7 +124,8 @@ final class Footprint implements Callable<Integer> {
         return """
           ready after %.1f s (%.1f CPU s); at the first start, %.1f s
           MiB: %d empty, %d under load, %d idle again
-          share of a core: %.1f%% under load, %.1f%% idle
+          share of a core: %.1f%% in the first %d s of load, %.1f%% in the rest, %.1f%% idle
+          after the load, %s
           first search: %.2f s
         """
                 .formatted(
@@ -124,8 +135,11 @@ final class Footprint implements Callable<Integer> {
                         empty,
                         loaded,
                         idle,
+                        100 * warmUpShare,
+                        warmUpSeconds,
                         100 * loadShare,
                         100 * (server.cpuSeconds() - cpu) / idleSeconds,
+                        blockCounts,
                         searchSeconds);
     }
 

@@ -12,13 +12,15 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 
 /** Measures the whole cost of a span. */
 @Command(
         name = "ingest",
         description =
                 "Sends the busy fleet's spans, and prints what they have cost once the server has"
-                        + " compacted and indexed them in a bucket.")
+                    + " compacted and indexed them in a bucket. Exits with 1 if a request is"
+                    + " refused or a span is not counted.")
 final class IngestCost implements Callable<Integer> {
 
     static final String SETTINGS =
@@ -50,29 +52,45 @@ final class IngestCost implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException, ExecutionException {
         Path folder = Files.createTempDirectory("ingest");
         Path blocks = folder.resolve("bucket");
-        long start = Instant.now().getEpochSecond() - 60;
+        int faults;
         try (SlowBucket bucket = new SlowBucket(blocks, Duration.ofMillis(20));
                 ServerSetup setup =
                         ServerSetup.inBucket(command, folder.resolve("server"), bucket, SETTINGS);
                 MeasuredServer server = setup.start()) {
-            FleetSender.Sent sent =
-                    FleetSender.send(
-                            setup.api(), rate, Duration.ofSeconds(seconds), Duration.ofSeconds(5));
-            double cpu =
-                    BucketFiles.awaitQuiet(server::cpuSeconds, blocks, quietSeconds)
-                            - server.readyCpuSeconds();
-            System.out.printf(
-                    "ready after %.1f s; %,d spans, %d refused requests%n",
-                    server.readySeconds(), sent.spans(), sent.refusals());
-            System.out.printf(
-                    "%.1f CPU seconds a million spans; peak resident memory %d MiB%n",
-                    cpu * 1e6 / sent.spans(), server.peakMegabytes());
-            BucketFiles.printSizes(blocks, sent.spans());
-            System.out.printf(
-                    "%,d spans counted%n",
-                    setup.api().count(DaysOfTraces.TENANT, start, Instant.now().getEpochSecond()));
+            faults = measure(setup.api(), server, bucket, blocks);
         }
         ServerSetup.delete(folder);
-        return 0;
+        return faults == 0 ? 0 : 1;
+    }
+
+    private int measure(ServerApi api, MeasuredServer server, SlowBucket bucket, Path blocks)
+            throws IOException, InterruptedException, ExecutionException {
+        FleetSender sender = new FleetSender(api);
+        IngestPeriods periods =
+                new IngestPeriods(
+                        sender,
+                        () -> Usage.of(server, bucket),
+                        (_, _) -> System.out.println("  " + BucketFiles.blockCounts(blocks)));
+        long first = Instant.now().getEpochSecond();
+        Future<?> sent =
+                sender.start(
+                        FleetSender.fleet(
+                                rate, Duration.ofSeconds(seconds), Duration.ofSeconds(5)));
+        periods.reportUntil(first, first + seconds, 0).print(server.peakMegabytes());
+        sent.get();
+        periods.report("last exports");
+
+        long spans = periods.total().spans();
+        double cpu =
+                BucketFiles.awaitQuiet(server::cpuSeconds, blocks, quietSeconds)
+                        - server.readyCpuSeconds();
+        System.out.printf(
+                "until the server was quiet: %.1f CPU seconds a million spans; peak resident memory"
+                    + " %d MiB%n",
+                cpu * 1e6 / (double) spans, server.peakMegabytes());
+        BucketFiles.printSizes(blocks, spans);
+        long counted = api.count(DaysOfTraces.TENANT, first - 60, Instant.now().getEpochSecond());
+        System.out.printf("%,d spans were acknowledged, and %,d counted%n", spans, counted);
+        return periods.faults() + (counted == spans ? 0 : 1);
     }
 }

@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
+import java.util.concurrent.Future;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
@@ -43,7 +43,6 @@ final class LiveIncident implements Callable<Integer> {
 
     private static final int QUARTER_SECONDS = 900;
     private static final int HOUR_SECONDS = 3600;
-    private static final int REPORT_SECONDS = 300;
 
     @Parameters(
             paramLabel = "COMMAND",
@@ -132,10 +131,7 @@ final class LiveIncident implements Callable<Integer> {
     /** Adds to the report of a period, given its name and its spans. */
     private ObjLongConsumer<String> details = (_, _) -> {};
 
-    /** The usage and the acknowledged spans at the last report. */
-    private Usage reported;
-
-    private long spans;
+    private IngestPeriods periods;
 
     /** Of the first investigation. */
     private ServerFigures figures;
@@ -192,6 +188,7 @@ final class LiveIncident implements Callable<Integer> {
                 MeasuredServer server = setup.start()) {
             usage = () -> Usage.of(server, bucket);
             peakMegabytes = server::peakMegabytes;
+            details = (_, _) -> System.out.println("  " + BucketFiles.blockCounts(blocks));
             run(setup.api());
             finish(blocks);
             if (kept.isPresent()) {
@@ -226,10 +223,11 @@ final class LiveIncident implements Callable<Integer> {
         if (quietSeconds > 0) {
             double cpu =
                     BucketFiles.awaitQuiet(() -> usage.get().cpuSeconds(), blocks, quietSeconds);
-            System.out.printf("settled with %.0f CPU seconds%n", cpu - reported.cpuSeconds());
-            BucketFiles.printSizes(blocks, spans);
+            System.out.printf(
+                    "settled with %.0f CPU seconds%n", cpu - periods.total().used().cpuSeconds());
+            BucketFiles.printSizes(blocks, periods.total().spans());
         }
-        BucketFiles.printMerges(blocks);
+        System.out.println(BucketFiles.blockCounts(blocks));
         System.out.printf("peak resident memory %d MiB%n", peakMegabytes.getAsLong());
     }
 
@@ -255,14 +253,8 @@ final class LiveIncident implements Callable<Integer> {
                         .flatMap(List::stream)
                         .iterator();
         FleetSender sender = new FleetSender(api);
-        FutureTask<Void> sent =
-                new FutureTask<>(
-                        () -> {
-                            sender.send(requests);
-                            return null;
-                        });
-        Thread.ofPlatform().daemon().start(sent);
-        reported = usage.get();
+        Future<?> sent = sender.start(requests);
+        periods = new IngestPeriods(sender, usage, details);
         MarketPages pages =
                 new MarketPages(
                         api, market, sender, first, () -> usage.get().cpuSeconds(), showsRequests);
@@ -275,25 +267,26 @@ final class LiveIncident implements Callable<Integer> {
         if (asked.contains(Asked.PAGES)) {
             pages.warmUp();
         }
-        report("warm-up", sender);
+        periods.report("warm-up");
         for (int minute : minutes) {
             long end = first + minute * 60L;
             incidentStart = minute * 60L - incidentSeconds();
-            ServerFigures ingest = measureIngest(sender, minute, end);
+            ServerFigures ingest = measureIngest(first, end);
             if (figures == null && kept.isPresent()) {
                 long start = Math.max(first, end - QUARTER_SECONDS);
                 new SettledIncident.Run(first, rate, troubles, first + incidentStart, start, end)
                         .write(kept.get());
             }
+            // The hour is the UI's default, so it comes first and gains from no earlier visit.
             for (long seconds :
                     end - first < HOUR_SECONDS
                             ? List.of(QUARTER_SECONDS)
-                            : List.of(QUARTER_SECONDS, HOUR_SECONDS)) {
+                            : List.of(HOUR_SECONDS, QUARTER_SECONDS)) {
                 long start = Math.max(first, end - seconds);
                 if (asked.contains(Asked.PAGES)) {
                     System.out.printf("pages for the last %d minutes:%n", (end - start) / 60);
                     faults += pages.measure(seconds);
-                    report("during the pages", sender);
+                    periods.report("during the pages");
                 }
                 List<ServerFigures.Answer> answers = List.of();
                 if (asked.contains(Asked.QUESTIONS)) {
@@ -304,7 +297,7 @@ final class LiveIncident implements Callable<Integer> {
                             (end - start) / 60, start, end);
                     answers = asker.investigate(new MarketQuestions(truth, start, end), () -> {});
                     faults += MarketAsker.faults(answers);
-                    report("during the questions", sender);
+                    periods.report("during the questions");
                 }
                 if (figures == null) {
                     long peak = Math.max(ingest.peakMegabytes(), peakMegabytes.getAsLong());
@@ -321,74 +314,29 @@ final class LiveIncident implements Callable<Integer> {
         }
         sending = false;
         sent.get();
-        report("last exports", sender);
+        periods.report("last exports");
         System.out.printf("%,d traces were sent%n", market.traces());
+        faults += periods.faults();
     }
 
-    /** Waits until the spans up to a minute are acknowledged, and prints what they have cost. */
-    private ServerFigures measureIngest(FleetSender sender, int minute, long end)
-            throws InterruptedException {
-        Usage before = reported;
-        long spansBefore = spans;
-        for (long left = Math.max(0, end - Instant.now().getEpochSecond()) / REPORT_SECONDS;
-                left >= 0;
-                left--) {
-            sender.awaitSent(EXPORT_SECONDS + end - left * REPORT_SECONDS);
-            report("until minute " + (minute - left * REPORT_SECONDS / 60), sender);
-        }
-        Usage used = reported.since(before);
+    /** Waits until the spans up to a second are acknowledged, and prints what they have cost. */
+    private ServerFigures measureIngest(long first, long end) throws InterruptedException {
+        IngestPeriods.Total ingest = periods.reportUntil(first, end, EXPORT_SECONDS);
         long peak = peakMegabytes.getAsLong();
-        if (used.seconds() < MEASURED_SECONDS) {
+        if (ingest.used().seconds() < MEASURED_SECONDS) {
             System.out.println(
                     "ingest alone: not measured, since earlier questions took until now");
             return new ServerFigures(0, 0, peak, peak, List.of(), List.of());
         }
-        double millions = (spans - spansBefore) / 1e6;
-        ServerFigures ingest =
-                new ServerFigures(
-                        Math.round(millions * 1e6 / used.seconds()),
-                        used.cpuSeconds() / millions,
-                        peak,
-                        peak,
-                        List.of(),
-                        List.of());
         if (!command.isEmpty()) {
-            System.out.printf(
-                    "ingest alone, for %.0f s: %,d spans a second, peak resident memory %d MiB%n"
-                            + "a million spans: %.1f CPU seconds; in the bucket %.0f writes, %.0f"
-                            + " listings, %.0f reads of %.0f MB%n",
-                    used.seconds(),
-                    ingest.rate(),
-                    ingest.peakMegabytes(),
-                    ingest.cpuSeconds(),
-                    used.writes() / millions,
-                    used.listings() / millions,
-                    used.reads() / millions,
-                    used.bytes() / 1e6 / millions);
+            ingest.print(peak);
         }
-        return ingest;
-    }
-
-    private void report(String period, FleetSender sender) {
-        FleetSender.Sent sent = sender.takeSent();
-        Usage now = usage.get();
-        Usage used = now.since(reported);
-        reported = now;
-        spans += sent.spans();
-        System.out.printf(
-                "%s: %,d spans in %.0f s, %d refused requests, push p99 %d ms, %.0f CPU seconds%n",
-                period,
-                sent.spans(),
-                used.seconds(),
-                sent.refusals(),
-                sent.p99Millis(),
-                used.cpuSeconds());
-        if (!sent.failures().isEmpty()) {
-            System.out.printf(
-                    "%d requests were given up, the first after %s%n",
-                    sent.failures().size(), sent.failures().getFirst());
-        }
-        details.accept(period, sent.spans());
-        faults += sent.refusals() > 0 || !sent.failures().isEmpty() ? 1 : 0;
+        return new ServerFigures(
+                ingest.spansPerSecond(),
+                ingest.cpuSecondsPerMillion(),
+                peak,
+                peak,
+                List.of(),
+                List.of());
     }
 }
