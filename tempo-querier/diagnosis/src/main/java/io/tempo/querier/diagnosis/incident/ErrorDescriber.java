@@ -81,8 +81,8 @@ final class ErrorDescriber {
                         .filter(group -> isOf(group, cause.subject()))
                         .findFirst()
                         .orElse(groups.getFirst());
-        boolean hasFailed =
-                2.0 * groups.stream().mapToLong(ErrorReport.Group::failed).sum() > requests;
+        long failed = groups.stream().mapToLong(ErrorReport.Group::failed).sum();
+        boolean mostFailed = 2 * failed > requests;
         Findings.Requests affected = requestsOf(groups, requests);
         String message = messages.apply(first.message());
         Optional<DelayAnomaly> delay = delayBehind(first);
@@ -94,8 +94,8 @@ final class ErrorDescriber {
                         delay.map(this::timeoutTitle)
                                 .orElseGet(() -> wording.errors(cause, first, message)),
                         wording.harm(
-                                hasFailed ? "failed" : "had the error",
-                                requests,
+                                mostFailed ? "failed" : "had the error",
+                                mostFailed ? failed : requests,
                                 affected.isEstimate(),
                                 affected.routes()),
                         new IncidentReport.Cause(first.id(), first.exceptionType(), message),

@@ -739,6 +739,21 @@ class IncidentProperties {
     }
 
     @Example
+    void requestsThatHandledTheErrorAreNotSaidToHaveFailed() throws Exception {
+        SpanSource source = new SpanSource();
+        for (int minute = 0; minute < 20; minute++) {
+            String passedOn = minute >= 15 ? "500" : "";
+            Call pay = server("pay", 5).failing(minute >= 15 ? "locked" : "");
+            Call web = server("web", 5, client("web", 1, pay).failing(passedOn));
+            source.add(1200 + 60 * minute, 12, web.failing(passedOn))
+                    .add(1200 + 60 * minute, 8, web.ok());
+        }
+        Incident incident = Iterables.getOnlyElement(inTwentyMinutes(source));
+        assertThat(incident.description().harm()).startsWith("60 requests failed");
+        assertThat(incident.impact().requests()).isEqualTo(100);
+    }
+
+    @Example
     void anIncidentCountsAndFindsOnlyTheTracesOfItsEnvironment() throws Exception {
         SpanSource source = new SpanSource();
         for (int minute = 0; minute < 20; minute++) {
