@@ -1,3 +1,4 @@
+import { valuesOf } from '../../api/metrics';
 import { SERVICE } from '../../api/releases';
 import { tracesOf, type FoundTrace } from '../../api/search';
 import { textAt } from '../../api/values';
@@ -6,6 +7,7 @@ import type { Range } from '../../state/range';
 
 /** With more requests than this, a server is not a developer's. */
 const MOST_REQUESTS = 1000;
+const ENTRIES = 'kind = server || kind = consumer';
 const PROCESS = ['service.instance.id', 'process.pid'];
 
 /** Two runs of a service, one after the other. Times are in unix seconds. */
@@ -18,9 +20,15 @@ export interface Restart {
 
 /** The last restart in a range that was followed by a request; undefined if there is none, or much traffic. */
 export async function lastRestart(spans: string, range: Range, signal: AbortSignal): Promise<Restart | undefined> {
+  // On a busy server, listing a narrow filter's traces reads from all blocks, and takes far longer than counting them.
+  const roots = alsoWith(spans, `(${ENTRIES}) && nestedSetParent < 0`);
+  const [counted] = await valuesOf(`${roots} | count_over_time() with (join=false)`, range, signal);
+  if (Number(counted?.value ?? 0) >= MOST_REQUESTS) {
+    return undefined;
+  }
   const fields = [SERVICE, ...PROCESS.map((key) => `resource.${key}`)].join(', ');
   // A frequent job alone can exceed the limit.
-  for (const requests of [REQUESTS, 'kind = server || kind = consumer']) {
+  for (const requests of [REQUESTS, ENTRIES]) {
     const query = `${alsoWith(spans, requests)} | select(${fields})`;
     const traces = await tracesOf({ query, range, limit: MOST_REQUESTS }, signal);
     if (traces.length < MOST_REQUESTS) {

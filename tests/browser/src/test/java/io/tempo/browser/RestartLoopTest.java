@@ -104,6 +104,22 @@ class RestartLoopTest extends WithEmptyServer {
     }
 
     @Test
+    void changesDoesNotListAThousandRequestsToLookForRuns(Browser browser) throws Exception {
+        for (int pid = 1; pid <= 2; pid++) {
+            Shop shop = new Shop(++traces);
+            for (int i = 0; i < 500; i++) {
+                long millis = nowMillis - 1_800_000 / pid + 1_000L * i;
+                shop.root("orders", "GET /price", millis * 1_000_000, 5).finish();
+            }
+            send(shop, pid);
+        }
+        browser.open(tempo.address("/ui/?p=changes"));
+        browser.see(".sides", "requests");
+        browser.awaitIdle();
+        assertThat(browser.countRequests("process.pid")).isZero();
+    }
+
+    @Test
     void resultsOfOverOneMessageAreAllListed(Browser browser) throws Exception {
         for (int i = 0; i < 20; i++) {
             Shop shop = new Shop(++traces);
