@@ -21,6 +21,7 @@ export interface Restart {
 /** The last restart in a range that was followed by a request; undefined if there is none, or much traffic. */
 export async function lastRestart(spans: string, range: Range, signal: AbortSignal): Promise<Restart | undefined> {
   // On a busy server, listing a narrow filter's traces reads from all blocks, and takes far longer than counting them.
+  // Only roots are a lower bound for the traces, since one trace can have many requests to other services.
   const roots = alsoWith(spans, `(${ENTRIES}) && nestedSetParent < 0`);
   const [counted] = await valuesOf(`${roots} | count_over_time() with (join=false)`, range, signal);
   if (Number(counted?.value ?? 0) >= MOST_REQUESTS) {

@@ -74,20 +74,21 @@ final class IngestPeriods {
 
     /**
      * Reports each period until the spans up to {@code end} are acknowledged, and returns their
-     * sum. The sum leaves out the run's first period if a whole one follows it.
+     * sum. The sum leaves out the periods that begin in the first five minutes, except the last
+     * one.
      *
      * @param first the Unix second at which the run began
      * @param lagSeconds by how much the sender's requests follow their spans
      */
     Total reportUntil(long first, long end, int lagSeconds) throws InterruptedException {
         Total before = total;
-        for (long left = Math.max(0, end - Instant.now().getEpochSecond()) / PERIOD_SECONDS;
+        for (long left = Math.max(0, end - Instant.now().getEpochSecond() - 1) / PERIOD_SECONDS;
                 left >= 0;
                 left--) {
             long until = end - left * PERIOD_SECONDS;
             sender.awaitSent(until + lagSeconds);
             report("until minute " + (until - first) / 60);
-            if (left > 0 && until - first <= PERIOD_SECONDS) {
+            if (left > 0 && until - first < 2 * PERIOD_SECONDS) {
                 before = total;
             }
         }
