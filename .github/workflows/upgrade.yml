@@ -15,7 +15,7 @@ env:
 jobs:
   from-last-release:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
         with: {fetch-depth: 0}
@@ -25,6 +25,7 @@ jobs:
         run: |
           git worktree add --detach "$RUNNER_TEMP/previous" "$PREVIOUS"
           cd "$RUNNER_TEMP/previous" && ./mvnw -B -q -DskipTests -P-train -pl tempo-app -am package
+      - run: sudo .ci/install-alertmanager
       - name: Upgrade under load in all three modes, and go back
         run: >
           ./mvnw -B -P-train package -Dtest=UpgradeTest -Dupgrade.back=true

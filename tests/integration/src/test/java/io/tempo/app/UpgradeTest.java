@@ -16,6 +16,7 @@ import io.tempo.core.testing.S3TestServer;
 import io.tempo.core.testing.SharedBroker;
 import io.tempo.integration.SplitOrders;
 import io.tempo.integration.TempoClient;
+import io.tempo.integration.diagnosis.AlertmanagerProcess;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -43,26 +44,30 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
  * Replaces the processes of the previous release one at a time, over a bucket and while 1,000 spans
- * a second arrive. With {@code -Dupgrade.back=true} it then goes back. A step of {@code
- * RELEASING.md}.
+ * a second arrive, an alert fires, and redactions are in progress. With {@code -Dupgrade.back=true}
+ * it then goes back. A step of {@code RELEASING.md}.
  */
 @EnabledIfSystemProperty(named = "upgrade.from", matches = ".+")
-@Timeout(1800)
+@Timeout(3600)
 final class UpgradeTest {
 
     private static final int PAUSE_MILLIS = 90;
     private static final int CONNECTIONS = 16;
+
+    /** Lets redactions finish within the test. */
+    private static final String SHORT_RETENTION = "compaction: {compacted_block_retention: 1m}";
 
     private final String previousJar = System.getProperty("upgrade.from");
     private final String newJar =
             Objects.requireNonNull(System.getProperty("upgrade.to"), "-Dupgrade.to");
     private final List<Member> members = new ArrayList<>();
     private final AtomicInteger turn = new AtomicInteger();
-    private final long firstSecond = Instant.now().getEpochSecond() - 7200;
+    private final long firstSecond = Instant.now().getEpochSecond() - 4 * 3600;
 
     /** Those whose spans are all acknowledged. */
     private final List<SplitOrders> sent = new CopyOnWriteArrayList<>();
@@ -72,11 +77,14 @@ final class UpgradeTest {
 
     private S3TestServer s3;
     private String bucket;
+    private FiringAlert alert;
+    private OpenRedactions redactions;
     private volatile boolean sending;
 
     @BeforeEach
-    void makeBucket() throws IOException {
-
+    void start() throws IOException {
+        assertThat(AlertmanagerProcess.isInstalled()).as("needs .ci/install-alertmanager").isTrue();
+        alert = new FiringAlert(folder.resolve("alertmanager"));
         s3 = S3TestServer.shared();
         bucket = s3.newBucket();
     }
@@ -85,12 +93,15 @@ final class UpgradeTest {
     void stop() {
         sending = false;
         members.forEach(Member::close);
+        if (alert != null) {
+            alert.close();
+        }
     }
 
     @Test
     void oneProcess() throws Exception {
         members.add(new Member("all", "single"));
-        upgrade("", members, members.getFirst());
+        upgrade("backend_worker: {%s}".formatted(SHORT_RETENTION), members, members.getFirst());
     }
 
     @Test
@@ -98,7 +109,9 @@ final class UpgradeTest {
         for (String name : List.of("first", "second", "third")) {
             members.add(new Member("all", name));
         }
-        upgrade("peers: {enabled: true, log: bucket}", members, members.getFirst());
+        String yaml =
+                "peers: {enabled: true, log: bucket}\nbackend_worker: {" + SHORT_RETENTION + "}";
+        upgrade(yaml, members, members.getFirst());
     }
 
     /** In the order of {@code docs/kafka.md}. */
@@ -123,9 +136,13 @@ final class UpgradeTest {
                 ingest: {kafka: {address: "%s", topic: upgrade, auto_create_topic_default_partitions: 2}}
                 block_builder: {instance_id: NAME, consume_cycle_duration: 20s, wal: {path: HOME/builder}}
                 querier: {frontend_worker: {frontend_address: "localhost:%d"}}
-                backend_worker: {backend_scheduler_addr: "localhost:%d", backoff: {max_period: 2s}}
+                backend_worker: {backend_scheduler_addr: "localhost:%d", backoff: {max_period: 2s}, %s}
                 """
-                        .formatted(SharedBroker.get().address(), frontend.grpc, scheduler.grpc);
+                        .formatted(
+                                SharedBroker.get().address(),
+                                frontend.grpc,
+                                scheduler.grpc,
+                                SHORT_RETENTION);
         upgrade(yaml, List.of(distributor), frontend);
     }
 
@@ -141,6 +158,11 @@ final class UpgradeTest {
 
         List<S3Object> unaffected =
                 indexes().stream().filter(index -> isCurrent(index.key())).toList();
+
+        // These spans come after the first blocks, so that no redaction rewrites those.
+        Consumer<byte[]> sender = request -> push(receivers, request);
+        redactions = new OpenRedactions(2 * members.size(), frontend.client, sender);
+        alert.raise(sender);
 
         FutureTask<Void> load = startLoad(receivers);
         for (Member member : members) {
@@ -160,9 +182,14 @@ final class UpgradeTest {
         for (SplitOrders orders : sent) {
             orders.checkPages(frontend.client);
         }
-        // The files of a compacted block stay for an hour.
-        assertThat(indexes()).as("indexes that need no rebuild").containsAll(unaffected);
-        System.out.println(unaffected.size() + " indexes were not rebuilt");
+        // The files of a block that was compacted meanwhile may be deleted.
+        List<String> keys = objects().map(S3Object::key).toList();
+        List<S3Object> live =
+                unaffected.stream().filter(index -> isLive(index.key(), keys)).toList();
+        assertThat(indexes()).as("indexes that need no rebuild").containsAll(live);
+        System.out.printf(
+                "%d indexes needed no rebuild, and the %d that are live had none%n",
+                unaffected.size(), live.size());
 
         if (Boolean.getBoolean("upgrade.back")) {
             load = startLoad(receivers);
@@ -177,6 +204,7 @@ final class UpgradeTest {
 
     /** Checks the pages afterwards, and meanwhile too unless the member is their only server. */
     private void replace(Member member, String jar, Member frontend) throws Exception {
+        redactions.submitNext();
         FutureTask<Void> replacement = new FutureTask<>(() -> member.replace(jar), null);
         Thread.ofPlatform().daemon().start(replacement);
         int checks = 0;
@@ -193,12 +221,10 @@ final class UpgradeTest {
         }
         sent.getFirst().checkSpans(frontend.client);
         sent.getFirst().checkPages(frontend.client);
-        System.out.println(
-                "the pages are right after "
-                        + member.home.getFileName()
-                        + ", and "
-                        + checks
-                        + " times meanwhile");
+        alert.checkContinued();
+        System.out.printf(
+                "the pages are right after %s, and %d times meanwhile; the redactions are %s%n",
+                member.home.getFileName(), checks, redactions.check());
     }
 
     private FutureTask<Void> startLoad(List<Member> receivers) throws InterruptedException {
@@ -220,7 +246,9 @@ final class UpgradeTest {
     private void finish(FutureTask<Void> load, Member frontend) throws Exception {
         sending = false;
         load.get();
+        redactions.awaitDone();
         Eventually.passes("all spans have arrived", () -> checkSpans(frontend));
+        alert.checkContinued();
     }
 
     private void checkSpans(Member frontend) throws IOException, InterruptedException {
@@ -271,9 +299,13 @@ final class UpgradeTest {
         List<String> keys = objects().map(S3Object::key).toList();
         return keys.stream()
                 .filter(key -> key.endsWith("/spans.idx"))
-                .filter(key -> keys.contains(key.replace("spans.idx", "meta.json")))
+                .filter(key -> isLive(key, keys))
                 .map(this::isCurrent)
                 .toList();
+    }
+
+    private static boolean isLive(String indexKey, List<String> keys) {
+        return keys.contains(indexKey.replace("spans.idx", "meta.json"));
     }
 
     /** Objects are equal only if they have the same time of modification. */
@@ -332,6 +364,9 @@ final class UpgradeTest {
                       wal: {path: HOME/live}
                       shutdown_marker_dir: HOME/markers
                       readiness_target_lag: 10s
+                      complete_block_timeout: 1m
+                    backend_scheduler: {maintenance_interval: 10s}
+                    alertmanager: {url: "%s"}
                     storage: {trace: {backend: s3, blocklist_poll: 10s, s3: %s}}
                     %s
                     %s
@@ -340,6 +375,7 @@ final class UpgradeTest {
                                     http,
                                     grpc,
                                     otlp,
+                                    alert.alertmanagerUrl(),
                                     S3TestServer.yaml(s3.port(), bucket),
                                     SplitOrders.LIMITS,
                                     more);
@@ -356,7 +392,7 @@ final class UpgradeTest {
                                     "-target=" + target,
                                     "-config.file=" + home.resolve("tempo.yaml"))
                             .classPath(jar)
-                            .options("-Xmx640m")
+                            .options("-Xmx640m", "-Dtempo.alertmanager.intervalMillis=10000")
                             .start(home.resolve("output.log"));
         }
 

@@ -91,7 +91,8 @@ public final class S3TestServer {
         output.toFile().deleteOnExit();
         ChildJvm server =
                 ChildJvm.of("org.gaul.s3proxy.Main", "--properties", properties.toString())
-                        .options("-Dlogback.configurationFile=" + logging)
+                        // The objects are in the heap, and an upgrade test stores hundreds of MB.
+                        .options("-Xmx1g", "-Dlogback.configurationFile=" + logging)
                         .classPath(Files.readString(classPath()).strip())
                         .start(output);
         int port = Integer.parseInt(server.awaitOutput(LISTENING).group(1));

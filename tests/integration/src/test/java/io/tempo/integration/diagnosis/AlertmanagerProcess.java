@@ -16,7 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Debian's Alertmanager on a port of its own. It can be stopped and started again. */
-final class AlertmanagerProcess implements AutoCloseable {
+public final class AlertmanagerProcess implements AutoCloseable {
 
     private static final String PROGRAM = "prometheus-alertmanager";
 
@@ -26,8 +26,8 @@ final class AlertmanagerProcess implements AutoCloseable {
     private Process process;
 
     /** Skips the test if the program is missing. Each change of an alert goes to the webhook. */
-    AlertmanagerProcess(Path folder, String webhook) throws IOException {
-        assumeTrue(PrometheusServer.isInstalled(PROGRAM), "needs .ci/install-alertmanager");
+    public AlertmanagerProcess(Path folder, String webhook) throws IOException {
+        assumeTrue(isInstalled(), "needs .ci/install-alertmanager");
         this.folder = Files.createDirectories(folder);
         Files.writeString(
                 folder.resolve("alertmanager.yml"),
@@ -38,11 +38,15 @@ final class AlertmanagerProcess implements AutoCloseable {
                         .formatted(webhook));
     }
 
-    String url() {
+    public static boolean isInstalled() {
+        return PrometheusServer.isInstalled(PROGRAM);
+    }
+
+    public String url() {
         return "http://127.0.0.1:" + port;
     }
 
-    void start() throws IOException {
+    public void start() throws IOException {
         process =
                 new ProcessBuilder(
                                 PROGRAM,
@@ -59,7 +63,7 @@ final class AlertmanagerProcess implements AutoCloseable {
     }
 
     /** The alerts that have not ended. */
-    List<JsonNode> firing() throws IOException, InterruptedException {
+    public List<JsonNode> firing() throws IOException, InterruptedException {
         return client.json("/api/v2/alerts").valueStream().toList();
     }
 
