@@ -17,10 +17,10 @@ import java.util.concurrent.Future;
 /** Measures the whole cost of a span. */
 @Command(
         name = "ingest",
-        description =
-                "Sends the busy fleet's spans, and prints what they have cost once the server has"
-                    + " compacted and indexed them in a bucket. Exits with 1 if a request is"
-                    + " refused or a span is not counted.")
+        description = {
+            "Sends the busy fleet's spans, and prints their cost with compaction and indexing.",
+            "Exits with 1 if a request is refused or a span is not counted."
+        })
 final class IngestCost implements Callable<Integer> {
 
     static final String SETTINGS =
@@ -86,7 +86,7 @@ final class IngestCost implements Callable<Integer> {
                         - server.readyCpuSeconds();
         System.out.printf(
                 "until the server was quiet: %.1f CPU seconds a million spans; peak resident memory"
-                    + " %d MiB%n",
+                        + " %d MiB%n",
                 cpu * 1e6 / (double) spans, server.peakMegabytes());
         BucketFiles.printSizes(blocks, spans);
         long counted = api.count(DaysOfTraces.TENANT, first - 60, Instant.now().getEpochSecond());
