@@ -45,8 +45,8 @@ import java.util.stream.LongStream;
 /**
  * The traces that a time range and a filter select, and their counts. The diagnosis also draws its
  * samples from them. The traces are counted from the facts in the blocks' indexes, without reading
- * spans, by {@link TraceCounter} and {@link SpanCounts}. The {@link FactPlan} says by which factor
- * each block's counts are scaled up, and {@link #marked} says which counts are estimates.
+ * spans, by {@link TraceCountMerger} and {@link SpanCounts}. The {@link FactPlan} says by which
+ * factor each block's counts are scaled up, and {@link #marked} says which counts are estimates.
  *
  * <p>If the request {@linkplain DiagnosisSession#limitTo limits its traces}, a share of them is
  * read, and all {@linkplain #withAllErrors traces with errors} in a second plan. The counts of this
@@ -358,8 +358,8 @@ public final class FilteredTraces {
         JoinedSplitTraces joined = reader.joined();
         // All errors of such a sample are counted separately, so it needs only the frequent ones.
         TraceCounts all = new TraceCounts(spec, errorBytes() / (readsShareOfAllTraces() ? 2 : 1));
-        TraceCounter counter =
-                new TraceCounter(session, filter, reader, spec, withErrorDetails, all);
+        TraceCountMerger counter =
+                new TraceCountMerger(session, filter, reader, spec, withErrorDetails, all);
         if (selectedTraces == null && !filter.isEverything()) {
             selectedTraces = counter.addWholeAndTestSplit(undecided(), joined);
         } else {

@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
  *
  * @param total receives the counts, each scaled up as the plan says
  */
-record TraceCounter(
+record TraceCountMerger(
         DiagnosisSession session,
         DiagnosisFilter filter,
         FactReader reader,
