@@ -10,6 +10,7 @@ import com.sun.net.httpserver.HttpServer;
 
 import io.tempo.core.json.Json;
 import io.tempo.core.testing.Eventually;
+import io.tempo.integration.RootSpans;
 import io.tempo.integration.diagnosis.AlertmanagerProcess;
 
 import java.io.IOException;

@@ -10,6 +10,7 @@ import com.google.common.collect.Multimap;
 
 import io.tempo.core.json.Json;
 import io.tempo.core.testing.Eventually;
+import io.tempo.integration.RootSpans;
 import io.tempo.integration.TempoClient;
 import io.tempo.integration.TestTempo;
 

@@ -1,20 +1,18 @@
 package io.tempo.integration.diagnosis;
 
+import static io.opentelemetry.proto.trace.v1.Status.StatusCode.STATUS_CODE_UNSET;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 
-import io.opentelemetry.proto.collector.trace.v1.ExportTraceServiceRequest;
-import io.opentelemetry.proto.trace.v1.ResourceSpans;
-import io.opentelemetry.proto.trace.v1.ScopeSpans;
-import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FullSuite;
+import io.tempo.integration.RootSpans;
 import io.tempo.integration.TempoClient;
 import io.tempo.integration.TestTempo;
 
@@ -26,12 +24,10 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 
 /** Incidents reach a real Alertmanager, and its receiver. */
 @FullSuite
@@ -272,32 +268,9 @@ class AlertmanagerTest {
 
     /** Sends a request for each second between two that are counted from now. */
     private void send(TestTempo tempo, String tenant, int from, int to) throws Exception {
-        ExportTraceServiceRequest.Builder request = ExportTraceServiceRequest.newBuilder();
-        ResourceSpans.Builder resource = request.addResourceSpansBuilder();
-        resource.getResourceBuilder()
-                .addAttributesBuilder()
-                .setKey("service.name")
-                .getValueBuilder()
-                .setStringValue(SERVICE);
-        ScopeSpans.Builder scope = resource.addScopeSpansBuilder();
-        for (long second = now + from; second < now + to; second++) {
-            byte[] id = ByteBuffer.allocate(16).putLong(second).putLong(second).array();
-            long start = TimeUnit.SECONDS.toNanos(second);
-            scope.addSpansBuilder()
-                    .setTraceId(ByteString.copyFrom(id))
-                    .setSpanId(ByteString.copyFrom(id, 0, 8))
-                    .setName("GET /cart")
-                    .setKind(Span.SpanKind.SPAN_KIND_SERVER)
-                    .setStartTimeUnixNano(start)
-                    .setEndTimeUnixNano(start + 5_000_000);
-        }
-        assertThat(
-                        tempo.post(
-                                        TempoClient.OTLP,
-                                        request.build().toByteArray(),
-                                        "X-Scope-OrgID",
-                                        tenant)
-                                .statusCode())
+        byte[] request =
+                RootSpans.request(SERVICE, "GET /cart", now + from, now + to, STATUS_CODE_UNSET);
+        assertThat(tempo.post(TempoClient.OTLP, request, "X-Scope-OrgID", tenant).statusCode())
                 .isEqualTo(200);
     }
 }

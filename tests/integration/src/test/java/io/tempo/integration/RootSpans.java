@@ -1,4 +1,4 @@
-package io.tempo.app;
+package io.tempo.integration;
 
 import com.google.protobuf.ByteString;
 
@@ -12,8 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
-/** Builds traces that have only a server span. */
-final class RootSpans {
+/** Builds traces that have only a server span. Thread-safe. */
+public final class RootSpans {
 
     private RootSpans() {}
 
@@ -21,7 +21,7 @@ final class RootSpans {
      * Returns an OTLP request with a trace for each Unix second from {@code start} to before {@code
      * end}.
      */
-    static byte[] request(
+    public static byte[] request(
             String service, String route, long start, long end, Status.StatusCode status) {
         ExportTraceServiceRequest.Builder request = ExportTraceServiceRequest.newBuilder();
         ResourceSpans.Builder resource = request.addResourceSpansBuilder();
@@ -44,7 +44,7 @@ final class RootSpans {
     }
 
     /** Returns the id of one of these traces, in hex. */
-    static String traceId(String service, String route, long second) {
+    public static String traceId(String service, String route, long second) {
         byte[] name = (service + route + second).getBytes(StandardCharsets.UTF_8);
         return UUID.nameUUIDFromBytes(name).toString().replace("-", "");
     }
