@@ -32,6 +32,7 @@ import static io.tempo.lifecycle.Mechanism.RETRY_OF_REDACTED_SPANS;
 import static io.tempo.lifecycle.Mechanism.SAMPLED_CHARTS;
 import static io.tempo.lifecycle.Mechanism.SPAN_AT_END_OF_RANGE;
 import static io.tempo.lifecycle.Mechanism.STORE_MISSED;
+import static io.tempo.lifecycle.Mechanism.TRUNCATED_EARLIER_BLOCKS;
 import static io.tempo.lifecycle.Mechanism.UNDELETABLE_BLOCK;
 import static io.tempo.lifecycle.Mechanism.VALUES_IN_BLOCK_INDEXES;
 import static io.tempo.lifecycle.Mechanism.VALUES_IN_DAY_FILES;
@@ -275,9 +276,18 @@ class LifecycleModelTest {
     @FullSuite
     void clearRewritesRestoredBlock() throws IOException {
         check(
-                "MONOLITHIC,3,PUSH_BURST,RUN_MINUTES:1,CLEAR:3,LOSE_A_MERGED_BLOCK:3,"
+                "MONOLITHIC,3,PUSH_BURST,RUN_MINUTES:1,CLEAR:3,LOSE_A_MERGED_BLOCK:1031,"
                         + "CHECK_AT_REST",
                 BLOCK_LOST_DURING_REDACTION,
+                LOST_BLOCK_NOTICED);
+    }
+
+    @Test
+    @FullSuite
+    void clearRewritesRestoredBlockThatATruncatedListLacks() throws IOException {
+        check(
+                "MONOLITHIC,3,PUSH_BURST,RUN_MINUTES:1,CLEAR:3,LOSE_A_MERGED_BLOCK:3,CHECK_AT_REST",
+                TRUNCATED_EARLIER_BLOCKS,
                 LOST_BLOCK_NOTICED);
     }
 

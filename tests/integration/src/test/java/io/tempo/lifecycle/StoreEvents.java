@@ -9,6 +9,7 @@ import io.tempo.simulation.Volume;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -160,6 +161,7 @@ final class StoreEvents {
         }
         boolean returns = model.random.nextBoolean();
         if (!returns) {
+            truncateSomeEarlierBlocks();
             // A restored bucket is used by new processes.
             for (String target : List.of("backend-scheduler", "query-frontend")) {
                 for (SimulatedProcess process : model.deployment.processes(target)) {
@@ -172,6 +174,20 @@ final class StoreEvents {
             files.forEach(model.deployment.storage()::write);
         }
         recover();
+    }
+
+    /** An interrupted copy can also cut off the block lists of open redactions. */
+    private void truncateSomeEarlierBlocks() {
+        for (String key : model.keys(TENANT + "/")) {
+            if (key.endsWith("/earlier-blocks") && model.random.nextBoolean()) {
+                byte[] list = model.read(key);
+                // At the end of a line, where the rest still looks like a valid list.
+                int cut = model.random.nextInt(list.length + 1);
+                int kept = new String(list, UTF_8).lastIndexOf('\n', cut) + 1;
+                model.deployment.storage().write(key, Arrays.copyOf(list, kept));
+                model.coverage.add(Mechanism.TRUNCATED_EARLIER_BLOCKS);
+            }
+        }
     }
 
     /** Runs until a block appears whose inputs all still exist. */
