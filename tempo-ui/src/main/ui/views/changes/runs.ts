@@ -2,7 +2,8 @@ import { valuesOf } from '../../api/metrics';
 import { SERVICE } from '../../api/releases';
 import { tracesOf, type FoundTrace } from '../../api/search';
 import { textAt } from '../../api/values';
-import { alsoWith, REQUESTS } from '../../query/spanFilters';
+import { conditionsOf } from '../../query/conditions';
+import { alsoWith, REQUESTS, selecting } from '../../query/spanFilters';
 import type { Range } from '../../state/range';
 
 /** With more requests than this, a server is not a developer's. */
@@ -20,11 +21,7 @@ export interface Restart {
 
 /** The last restart in a range that was followed by a request; undefined if there is none, or much traffic. */
 export async function lastRestart(spans: string, range: Range, signal: AbortSignal): Promise<Restart | undefined> {
-  // On a busy server, listing a narrow filter's traces reads from all blocks, and takes far longer than counting them.
-  // Only roots are a lower bound for the traces, since one trace can have many requests to other services.
-  const roots = alsoWith(spans, `(${ENTRIES}) && nestedSetParent < 0`);
-  const [counted] = await valuesOf(`${roots} | count_over_time() with (join=false)`, range, signal);
-  if (Number(counted?.value ?? 0) >= MOST_REQUESTS) {
+  if (await isFilterBusy(spans, range, signal)) {
     return undefined;
   }
   const fields = [SERVICE, ...PROCESS.map((key) => `resource.${key}`)].join(', ');
@@ -37,6 +34,20 @@ export async function lastRestart(spans: string, range: Range, signal: AbortSign
     }
   }
   return undefined;
+}
+
+/**
+ * On a busy server, listing a narrow filter's traces reads from all blocks, and takes far longer than counting them.
+ * Without a filter the list ends in the newest block, and a query that relates spans cannot be counted without joins.
+ */
+async function isFilterBusy(spans: string, range: Range, signal: AbortSignal): Promise<boolean> {
+  if (!conditionsOf(selecting(spans))?.length) {
+    return false;
+  }
+  // Only roots are a lower bound for the traces, since one trace can have many requests to other services.
+  const roots = alsoWith(spans, `(${ENTRIES}) && nestedSetParent < 0`);
+  const [counted] = await valuesOf(`${roots} | count_over_time() with (join=false)`, range, signal);
+  return Number(counted?.value ?? 0) >= MOST_REQUESTS;
 }
 
 /** Processes whose requests alternate are replicas, and not runs. */

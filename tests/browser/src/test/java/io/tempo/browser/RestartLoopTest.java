@@ -13,6 +13,8 @@ import io.tempo.core.testing.FullSuite;
 import org.junit.jupiter.api.Test;
 import org.openqa.selenium.Keys;
 
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
 /** A developer restarts an application that has an embedded database and a scheduled job. */
@@ -113,7 +115,8 @@ class RestartLoopTest extends WithEmptyServer {
             }
             send(shop, pid);
         }
-        browser.open(tempo.address("/ui/?p=changes"));
+        String filter = URLEncoder.encode("{ name = \"GET /price\" }", StandardCharsets.UTF_8);
+        browser.open(tempo.address("/ui/?p=changes&q=" + filter));
         browser.see(".sides", "requests");
         browser.awaitIdle();
         assertThat(browser.countRequests("process.pid")).isZero();
