@@ -50,7 +50,7 @@ final class Duet implements Callable<Integer> {
     private static final List<String> REPEATABLE_HEAP =
             List.of("-Xmn256m", "-XX:GCTimeRatio=1", "-XX:-G1UseAdaptiveIHOP");
 
-    /** As in docs/performance.md. */
+    /** As in docs/benchmarks.md. */
     private static final String NOISE =
             """
             noise: with the same jar twice and default options, ratios differed from 1 by up to
