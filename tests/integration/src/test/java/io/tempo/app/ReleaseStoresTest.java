@@ -268,7 +268,7 @@ final class ReleaseStoresTest {
         }
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("releasesSince010")
     void groupsKeepWeightsProbesAndSharedIds(String release) throws Exception {
         unpack(release);
@@ -287,7 +287,7 @@ final class ReleaseStoresTest {
         }
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("releasesSince011")
     void groupsKeepGraphQlOperationsStreamsAndOwnWeights(String release) throws Exception {
         unpack(release);
