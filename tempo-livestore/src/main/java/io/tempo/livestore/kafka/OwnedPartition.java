@@ -7,6 +7,7 @@ import io.tempo.core.ingest.kafka.RepeatedRecords;
 import io.tempo.core.ingest.kafka.SpanLogDecoder;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
 import io.tempo.core.retry.Backoff;
+import io.tempo.core.retry.Intervals;
 import io.tempo.livestore.SectionStore;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -44,7 +45,7 @@ final class OwnedPartition implements AutoCloseable {
 
     // Guarded by this.
     private boolean taking;
-    private Instant waitUntil = Instant.MIN;
+    private Instant noRoomAt = Instant.MIN;
     private Throwable failure;
     private volatile boolean closed;
 
@@ -131,7 +132,7 @@ final class OwnedPartition implements AutoCloseable {
                 throw new IllegalStateException(
                         log.topicPartition() + " cannot be read further: " + failure, failure);
             }
-            boolean waits = clock.instant().isBefore(waitUntil);
+            boolean waits = !Intervals.hasPassed(NO_ROOM, noRoomAt, clock.instant());
             if (taking || waits || closed || follower == null || log.isEmpty()) {
                 return;
             }
@@ -174,7 +175,7 @@ final class OwnedPartition implements AutoCloseable {
             if (!again || closed) {
                 again = false;
                 taking = false;
-                waitUntil = record == null ? Instant.MIN : clock.instant().plus(NO_ROOM);
+                noRoomAt = record == null ? Instant.MIN : clock.instant();
                 notifyAll();
             }
         }

@@ -16,6 +16,7 @@ import io.tempo.core.ingest.kafka.SpanLogThread;
 import io.tempo.core.ingest.kafka.SpanLogTopic;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
+import io.tempo.core.retry.Intervals;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.metricsgen.MetricsGenerator;
 
@@ -246,7 +247,7 @@ public final class LogReader implements AutoCloseable {
         }
         partitions.forEach((partition, reading) -> lookBack(from, partition, reading));
         takeAll();
-        if (!clock.instant().isBefore(upkeep.plus(UPKEEP_EVERY))) {
+        if (Intervals.hasPassed(UPKEEP_EVERY, upkeep, clock.instant())) {
             upkeep = clock.instant();
             from.lookForOwners(settings.group());
             tellLag();

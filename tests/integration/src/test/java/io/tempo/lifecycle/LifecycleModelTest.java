@@ -408,6 +408,15 @@ class LifecycleModelTest {
                 BLOCK_BUILDER_WITH_WRONG_CLOCK);
     }
 
+    @Test
+    @FullSuite
+    void liveStoreConfirmsRedactionAfterClockWasSetBack() throws IOException {
+        check(
+                "MICROSERVICES,73390044,SET_CLOCK_AHEAD:665,CRASH_DURING_WRITES:763,"
+                        + "REDACT_LOGGING_SERVICE:346,CHECK_AT_REST:674",
+                FINISHED_REDACTIONS);
+    }
+
     // ---- runs by hand ----
 
     /** Runs the scenarios of a property, which are separated by semicolons. */

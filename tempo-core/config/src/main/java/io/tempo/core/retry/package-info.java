@@ -1,2 +1,2 @@
-/** Exponential back-off for work that is retried. */
+/** Exponential back-off and intervals for work that is repeated. */
 package io.tempo.core.retry;

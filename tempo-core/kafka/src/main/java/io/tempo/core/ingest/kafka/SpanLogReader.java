@@ -3,6 +3,7 @@ package io.tempo.core.ingest.kafka;
 import io.micrometer.core.instrument.Counter;
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
+import io.tempo.core.retry.Intervals;
 
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.CloseOptions.GroupMembershipOperation;
@@ -307,7 +308,7 @@ public final class SpanLogReader implements AutoCloseable {
      */
     public void lookForOwners(String group) throws InterruptedException {
         Instant now = clock.instant();
-        if (now.isBefore(ownersAsked.plus(OWNERS_EVERY))) {
+        if (!Intervals.hasPassed(OWNERS_EVERY, ownersAsked, now)) {
             return;
         }
         ownersAsked = now;
@@ -427,7 +428,7 @@ public final class SpanLogReader implements AutoCloseable {
      */
     public Instant keepCommitted(LogPartition partition, Instant lastCommit) {
         Instant now = clock.instant();
-        if (now.isBefore(lastCommit.plus(COMMIT_AGAIN))) {
+        if (!Intervals.hasPassed(COMMIT_AGAIN, lastCommit, now)) {
             return lastCommit;
         }
         OffsetAndMetadata committed = committed(partition);

@@ -1,5 +1,7 @@
 package io.tempo.core.ingest.kafka;
 
+import io.tempo.core.retry.Intervals;
+
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
@@ -45,11 +47,11 @@ final class TakenOffsets {
     /** Commits asynchronously if a commit is due. */
     void commitIfDue(Collection<LogPartition> partitions) {
         Instant now = clock.instant();
-        if (now.isBefore(last.plus(interval))) {
+        if (!Intervals.hasPassed(interval, last, now)) {
             return;
         }
         last = now;
-        boolean all = !now.isBefore(lastOfAll.plus(SpanLogReader.COMMIT_AGAIN));
+        boolean all = Intervals.hasPassed(SpanLogReader.COMMIT_AGAIN, lastOfAll, now);
         if (all) {
             lastOfAll = now;
         }

@@ -37,6 +37,18 @@ class TakenOffsetsTest {
             };
 
     @Test
+    void commitsGoOnAfterTheClockWasSetBack() {
+        TakenOffsets taken = new TakenOffsets(consumer, INTERVAL, clock);
+        LogPartition partition = new LogPartition(NAME);
+        partition.readFrom(7);
+        clock.advance(Duration.ofDays(-18));
+
+        taken.commitIfDue(List.of(partition));
+
+        assertThat(commits).containsExactly(Map.of(NAME, new OffsetAndMetadata(7)));
+    }
+
+    @Test
     void whatHasNotChangedIsCommittedAgainTwiceADay() {
         TakenOffsets taken = new TakenOffsets(consumer, INTERVAL, clock);
         LogPartition idle = new LogPartition(NAME);
