@@ -63,8 +63,8 @@ final class ClockEvents {
         isAhead |= error.isPositive();
         lastSetBack = error.isNegative() ? model.now() : lastSetBack;
         if (schedulers.contains(process)) {
-            // The correction is at the end of a tick.
-            Instant trusted = correction.plus(Model.LONG_TICK).plus(DISTRUST);
+            // The correction is at the end of a tick, and the scheduler notices it in the next.
+            Instant trusted = correction.plus(Model.LONG_TICK.multipliedBy(2)).plus(DISTRUST);
             model.oracle.schedulerClockIsWrong(error, trusted);
         }
         // Over Kafka, the broker's clock dates the stored blocks, and a live-store's its own

@@ -190,7 +190,8 @@ final class FaultEvents {
         model.senders.push();
         model.deployment.processes().getFirst().machine().disk().restore(Disk.Snapshot.EMPTY);
         model.senders.retryNoEarlierRequest();
-        model.runFor(Duration.ofMinutes(2));
+        // The note of the store's id returns after 15 checks, and a tick runs only one.
+        model.runFor(Duration.ofMinutes(32));
     }
 
     // ---- Kafka ----

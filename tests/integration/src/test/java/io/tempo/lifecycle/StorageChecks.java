@@ -51,6 +51,7 @@ final class StorageChecks {
             if (holders.containsKey(span.value)
                     && model.oracle.mustBeErased(span)
                     && !holders.get(span.value).stream()
+                            .filter(file -> !isDayFileOfStoredBlock(file, holders, span))
                             .allMatch(file -> mayStillHave(file, span))) {
                 throw new AssertionError(
                         "not erased: %s is in %s".formatted(span, holders.get(span.value)));
@@ -66,6 +67,12 @@ final class StorageChecks {
                 model.coverage.add(Mechanism.VALUES_IN_DAY_FILES);
             }
         }
+    }
+
+    /** A day file is deleted with its blocks, so it may stay as long as they may. */
+    private static boolean isDayFileOfStoredBlock(
+            String file, Map<String, SortedSet<String>> holders, ModelSpan span) {
+        return file.startsWith("@index/") && !blocks(holders, span).isEmpty();
     }
 
     /** The cases of "When nothing is deleted" in {@code docs/retention.md}. */

@@ -109,7 +109,7 @@ final class StoreEvents {
         List<Instant> arrivals =
                 model.oracle.spans(TENANT).stream()
                         .filter(span -> StorageChecks.blocks(holders, span).contains(folder))
-                        .map(span -> span.latestArrival)
+                        .flatMap(span -> Stream.of(span.latestArrival, storedBy(span)))
                         .distinct()
                         .toList();
         // A span of the Kafka receiver has arrived at some time before a query first found it.
@@ -120,6 +120,11 @@ final class StoreEvents {
                                 t ->
                                         t.plus(near).isAfter(span.earliestArrival)
                                                 && t.minus(near).isBefore(span.latestArrival));
+    }
+
+    /** The Kafka receiver may have stored a span of its backlog only now. */
+    private Instant storedBy(ModelSpan span) {
+        return span.state == ModelSpan.State.QUEUED ? model.now() : span.latestArrival;
     }
 
     /** As a copy of the bucket does that meets the renaming of a meta. */
