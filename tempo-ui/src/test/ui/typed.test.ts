@@ -11,6 +11,10 @@ test('all but TraceQL is sent to the server to be interpreted', () => {
 
 test('words after TraceQL narrow it', () => {
   equal(splitTyped('{ a = 1 } | select(b) globex -x'), { traceQl: '{ a = 1 } | select(b)', text: 'globex -x' });
+  equal(splitTyped('{ a = "//" } /api/*'), { traceQl: '{ a = "//" }', text: '/api/*' });
+  for (const commented of ['{ a = 1 } /* note */', '{ a = 1 } // note', '{ a = 1 } // see (b) too']) {
+    equal(isPlain(commented), false);
+  }
   equal(withTracesOf('{ .a = 1 } | select(b)', '{ words("c") }'), '{ .a = 1 && words("c") } | select(b)');
   equal(withTracesOf('{ }', '{ words("c") }'), '{ words("c") }');
 });

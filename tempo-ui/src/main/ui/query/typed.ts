@@ -61,8 +61,10 @@ export function splitTyped(typed: string): { traceQl: string; text: string } {
   const last = tokens.findLast(({ text }) => text === '}' || text === ')');
   const [traceQl, text] = [typed.slice(0, last?.to ?? 0), typed.slice(last?.to ?? 0)];
   const count = (bracket: string) => tokens.filter((token) => token.text === bracket).length;
+  const hasComment = tokens.some(({ text, to }) => text === '/' && /[/*]/.test(typed.charAt(to)));
   const isSplit =
     TRACEQL.test(traceQl) &&
+    !hasComment &&
     count('{') === count('}') &&
     /^\s+(?!(with|by)\b)(-?[\p{L}"/]|\d)[^{(]*$/u.test(text) &&
     !/^\s+(and|or)\s*$/i.test(text);
