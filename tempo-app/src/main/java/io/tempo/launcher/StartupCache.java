@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 record StartupCache(Path jar, Path javaHome) {
 
     /** A JVM that cannot use a cache, as with ZGC, starts without it. That needs no error lines. */
-    static final String QUIET = "-Xlog:aot=off,cds=off,class+path=off";
+    static final String QUIET = "-Xlog:aot=off,cds*=off,class+path=off";
 
     Path file() {
         return sibling(".aot");
