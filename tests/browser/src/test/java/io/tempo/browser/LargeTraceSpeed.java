@@ -16,8 +16,8 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /**
- * Benchmarks the view of a large trace. Not a test, and run by name: {@code docs/benchmarks.md}
- * has the command and the figures.
+ * Benchmarks the view of a large trace. Not a test, and run by name: {@code docs/benchmarks.md} has
+ * the command.
  */
 class LargeTraceSpeed {
 
