@@ -48,6 +48,8 @@ final class LiveStoreCalls implements AutoCloseable {
     private long lastCall = began;
     private JobResult best;
     private long bestLag;
+    private LiveStoreMember bestMember;
+    private boolean hasAskedAgain;
 
     private record Call(LiveStoreMember member, ListenableFuture<RecentJobOutcome> future) {}
 
@@ -89,6 +91,7 @@ final class LiveStoreCalls implements AutoCloseable {
                 break;
             } else if (waiting.stream().allMatch(this::isOverdue)) {
                 waiting.forEach(slow -> client.avoid(slow.member));
+                enqueueIfCaughtUp();
                 callNext();
             }
         }
@@ -103,9 +106,21 @@ final class LiveStoreCalls implements AutoCloseable {
                         : scope.name() + ": " + String.join("; ", problems));
     }
 
+    /**
+     * A live-store that was behind by a moment is asked once more, because the one that is awaited
+     * instead may be a deleted pod, whose call fails only after the connect timeout.
+     */
+    private void enqueueIfCaughtUp() {
+        if (!hasAskedAgain && isOver(began, Duration.ofNanos(bestLag))) {
+            hasAskedAgain = true;
+            candidates.add(bestMember);
+        }
+    }
+
     private Duration timeout() {
         return switch (job.task()) {
-            case Task.OfTables<?> _, Task.OfParts<?> _, FactTask _, JoinTask _, IndexTask<?> _ -> client.config().search().queryTimeout();
+            case Task.OfTables<?> _, Task.OfParts<?> _, FactTask _, JoinTask _, IndexTask<?> _ ->
+                    client.config().search().queryTimeout();
             case Task.OfTraces<?> task -> client.config().traceById().queryTimeout();
         };
     }
@@ -189,6 +204,7 @@ final class LiveStoreCalls implements AutoCloseable {
                 || lag == bestLag && missing < best.work().unreadable().size()) {
             best = result;
             bestLag = lag;
+            bestMember = member;
         }
         return missing == 0 && lag == 0;
     }

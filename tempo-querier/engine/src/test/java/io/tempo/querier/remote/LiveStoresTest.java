@@ -190,6 +190,21 @@ final class LiveStoresTest extends LiveStoresFixture {
     }
 
     @Test
+    void aLiveStoreThatWasBrieflyBehindIsAskedAgainWhileTheOtherHangs() throws Exception {
+        TestLiveStore a = full("a", "zone-a");
+        TestLiveStore b = full("b", "zone-b");
+        ownedBy(a, b);
+        querier(settings("zone-a", Duration.ofMillis(30), LONG));
+        a.brieflyBehind.add(0);
+        b.gate = new CountDownLatch(1);
+
+        assertThat(kit.unreadable("{ }")).isEmpty();
+
+        assertThat(a.metrics.get("tempo_live_store_lagged_requests").counter().count()).isOne();
+        assertThat(doubts.get()).as("calls that have timed out").isZero();
+    }
+
+    @Test
     void whoeverGivesUpStopsTheLiveStore() throws Exception {
         TestLiveStore a = full("a", "");
         ownedBy(a);

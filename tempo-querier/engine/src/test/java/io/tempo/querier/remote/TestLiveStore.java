@@ -35,6 +35,9 @@ final class TestLiveStore implements RecentPartitions, AutoCloseable {
     final AtomicInteger openViews = new AtomicInteger();
     volatile Duration lag = Duration.ZERO;
 
+    /** The next view of each of these partitions is a millisecond behind. */
+    final Set<Integer> brieflyBehind = ConcurrentHashMap.newKeySet();
+
     /** Questions wait for this while they have their view open. */
     volatile CountDownLatch gate = new CountDownLatch(0);
 
@@ -137,7 +140,7 @@ final class TestLiveStore implements RecentPartitions, AutoCloseable {
                         openViews.decrementAndGet();
                     }
                 },
-                lag);
+                brieflyBehind.remove(partition) ? Duration.ofMillis(1) : lag);
     }
 
     @Override
