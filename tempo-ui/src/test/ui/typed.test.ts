@@ -1,5 +1,5 @@
 import { conditionsOf } from '../../main/ui/query/conditions';
-import { isPlain, retyped, splitTyped, withTracesOf } from '../../main/ui/query/typed';
+import { isPlain, retyped, splitTyped, withoutComments, withTracesOf } from '../../main/ui/query/typed';
 import { spansWith, withWordsFunction } from '../../main/ui/query/words';
 import { withKnown } from '../../main/ui/views/search/useSearch';
 import { equal, test } from './testing';
@@ -11,12 +11,18 @@ test('all but TraceQL is sent to the server to be interpreted', () => {
 
 test('words after TraceQL narrow it', () => {
   equal(splitTyped('{ a = 1 } | select(b) globex -x'), { traceQl: '{ a = 1 } | select(b)', text: 'globex -x' });
-  equal(splitTyped('{ a = "//" } /api/*'), { traceQl: '{ a = "//" }', text: '/api/*' });
-  for (const commented of ['{ a = 1 } /* note */', '{ a = 1 } // note', '{ a = 1 } // see (b) too']) {
-    equal(isPlain(commented), false);
-  }
   equal(withTracesOf('{ .a = 1 } | select(b)', '{ words("c") }'), '{ .a = 1 && words("c") } | select(b)');
   equal(withTracesOf('{ }', '{ words("c") }'), '{ words("c") }');
+});
+
+test('comments are removed, and paths are not taken for them', () => {
+  for (const commented of ['{ a = " // " } /* with */', '{ a = " // " }// note', '{ a = " // " } // see (b) too']) {
+    equal(isPlain(commented), false);
+    equal(withoutComments(commented), '{ a = " // " }');
+  }
+  for (const text of ['/api/*/*', '/*/orders', 'route=/*', 'https://a/b']) {
+    equal(splitTyped(`{ a = 1 } /* note */ ${text}`), { traceQl: '{ a = 1 }', text });
+  }
 });
 
 test('the end of a query is not taken for words', () => {

@@ -18,7 +18,7 @@ import { QueryBox } from './QueryBox';
 import { QueryChip } from './QueryChip';
 import { RangeField } from './RangeField';
 import { translate } from './translate';
-import { isPlain, retyped } from './typed';
+import { isPlain, retyped, withoutComments } from './typed';
 import { withWordsFunction } from './words';
 
 const Library = later(() => import('./Library').then((menu) => menu.Library));
@@ -78,7 +78,8 @@ export function QueryBar({ view, action, failure, onAgain }: Props) {
     interpreting.current?.abort();
     setNotInterpreted(undefined);
     if (!isPlain(typed)) {
-      runQuery(withWordsFunction(typed.trim()));
+      const bare = withoutComments(typed);
+      runQuery(withWordsFunction(bare), bare === typed.trim() ? undefined : typed.trim());
       return;
     }
     const { signal } = (interpreting.current = new AbortController());

@@ -12,6 +12,8 @@ const SHORT_NAMES = new Map([
   ['operation', 'name'],
 ]);
 const TRACEQL = /^[\s(]*\{(?!\s*"[^"]*"\s*:)/;
+// A comment must stand apart, since a path such as /api/*/* looks like one.
+const STRING_OR_COMMENT = /("(?:\\[^]|[^"\\])*"|`[^`]*`)|(?<=[\s})])(?:\/\/.*|\/\*[^]*?\*\/)/g;
 const NUMBER = /^-?(\d+\.?\d*|\.\d+)$/;
 const CONSTANT = /^(-?(\d+\.?\d*|\.\d+)(e\d+)?|(\d[\d.]*(ns|us|µs|ms|s|m|h|d|w|y))+|true|false|nil|minInt|maxInt)$/;
 
@@ -55,16 +57,20 @@ export function isPlain(typed: string): boolean {
   return typed.trim() !== '' && (!TRACEQL.test(typed) || splitTyped(typed).traceQl !== '');
 }
 
+/** Removes TraceQL's comments, which would swallow the stages that pages append. */
+export function withoutComments(query: string): string {
+  return query.replace(STRING_OR_COMMENT, (_, string?: string) => string ?? ' ').trim();
+}
+
 /** Splits a text into the TraceQL that it begins with, and words after it. Without such words, all is `text`. */
 export function splitTyped(typed: string): { traceQl: string; text: string } {
-  const tokens = wordsOf(typed);
+  const bare = withoutComments(typed);
+  const tokens = wordsOf(bare);
   const last = tokens.findLast(({ text }) => text === '}' || text === ')');
-  const [traceQl, text] = [typed.slice(0, last?.to ?? 0), typed.slice(last?.to ?? 0)];
+  const [traceQl, text] = [bare.slice(0, last?.to ?? 0), bare.slice(last?.to ?? 0)];
   const count = (bracket: string) => tokens.filter((token) => token.text === bracket).length;
-  const hasComment = tokens.some(({ text, to }) => text === '/' && /[/*]/.test(typed.charAt(to)));
   const isSplit =
     TRACEQL.test(traceQl) &&
-    !hasComment &&
     count('{') === count('}') &&
     /^\s+(?!(with|by)\b)(-?[\p{L}"/]|\d)[^{(]*$/u.test(text) &&
     !/^\s+(and|or)\s*$/i.test(text);

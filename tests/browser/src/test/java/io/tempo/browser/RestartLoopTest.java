@@ -48,6 +48,11 @@ class RestartLoopTest extends WithEmptyServer {
         browser.enter("#query", "{ kind = server } globex");
         browser.see(".translation", "{ kind = server && words(\"globex\") }");
         browser.see(".summary", "1 trace");
+
+        browser.enter("#query", "{ words(\"checkout\") } // with a note");
+        browser.see(".translation", "{ words(\"checkout\") }");
+        browser.see("#query", "// with a note");
+        browser.see(".summary", "3 traces");
     }
 
     @Test
