@@ -35,6 +35,9 @@ final class LiveStoreCalls implements AutoCloseable {
 
     private static final long CANCEL_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+    /** A job on this many spans takes a fraction of a second. */
+    private static final long MAX_REPEATED_SPANS = 100_000;
+
     private final LiveStoreClient client;
     private final Job job;
     private final Scope.Partitions scope;
@@ -108,10 +111,13 @@ final class LiveStoreCalls implements AutoCloseable {
 
     /**
      * A live-store that was behind by a moment is asked once more, because the one that is awaited
-     * instead may be a deleted pod, whose call fails only after the connect timeout.
+     * instead may be a deleted pod, whose call fails only after the connect timeout. A large job is
+     * not repeated: the other live-store is then probably just working on it.
      */
     private void enqueueIfCaughtUp() {
-        if (!hasAskedAgain && isOver(began, Duration.ofNanos(bestLag))) {
+        if (!hasAskedAgain
+                && isOver(began, Duration.ofNanos(bestLag))
+                && best.work().spans() <= MAX_REPEATED_SPANS) {
             hasAskedAgain = true;
             candidates.add(bestMember);
         }
