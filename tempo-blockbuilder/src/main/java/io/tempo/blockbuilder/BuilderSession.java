@@ -16,6 +16,7 @@ import io.tempo.core.ingest.kafka.SpanLogReader;
 import io.tempo.core.ingest.kafka.SpanLogTick;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.retry.Intervals;
 import io.tempo.core.storage.Concurrently;
 
 import org.apache.kafka.clients.consumer.CommitFailedException;
@@ -32,6 +33,7 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -174,12 +176,13 @@ final class BuilderSession implements AutoCloseable {
         metrics.cycleDuration.record(Duration.ofNanos(System.nanoTime() - began));
         partitions.release();
         partitions.keepCommitted();
-        sleepUntil(size.startOf(cycle + 1) + settings.graceMillis());
+        sleepOneCycleFrom(Instant.ofEpochMilli(size.startOf(cycle) + settings.graceMillis()));
     }
 
-    private void sleepUntil(long unixMillis) throws InterruptedException {
+    private void sleepOneCycleFrom(Instant start) throws InterruptedException {
         Set<Integer> before = partitions.numbers();
-        while (!stopping.getAsBoolean() && isWithinACycle(unixMillis)) {
+        while (!stopping.getAsBoolean()
+                && !Intervals.hasPassed(size.cycle(), start, clock.instant())) {
             partitions.idle(IDLE_STEP);
             if (partitions.all().stream().anyMatch(p -> p.isRetryDue(clock.millis()))
                     || !partitions.numbers().equals(before)) {
@@ -192,12 +195,6 @@ final class BuilderSession implements AutoCloseable {
                 tellStatus();
             }
         }
-    }
-
-    /** A later time means that the clock was set back, and waiting for it could take weeks. */
-    private boolean isWithinACycle(long unixMillis) {
-        long left = unixMillis - clock.millis();
-        return left > 0 && left <= size.cycle().toMillis();
     }
 
     /** Makes blocks of all sections that have ended. */

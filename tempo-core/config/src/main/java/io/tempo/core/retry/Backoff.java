@@ -11,7 +11,7 @@ public final class Backoff {
     private final BackoffConfig waits;
     private int failures;
     private Instant failedAt = Instant.MIN;
-    private Instant dueAt = Instant.MIN;
+    private Duration wait = Duration.ZERO;
 
     /** Waits {@code first} after the first failure, then twice as long, up to {@code longest}. */
     public Backoff(Duration first, Duration longest) {
@@ -20,20 +20,19 @@ public final class Backoff {
 
     /** Whether to try now; also true if the clock was set back to before the last failure. */
     public boolean isDue(Instant now) {
-        return !now.isBefore(dueAt) || now.isBefore(failedAt);
+        return Intervals.hasPassed(wait, failedAt, now);
     }
 
     /** Records a failure and returns the wait until the next attempt. */
     public Duration failed(Instant now) {
-        Duration wait = waits.after(++failures);
+        wait = waits.after(++failures);
         failedAt = now;
-        dueAt = now.plus(wait);
         return wait;
     }
 
     /** Ends the current wait without forgetting the failures. */
     public void hurry() {
-        dueAt = Instant.MIN;
+        wait = Duration.ZERO;
     }
 
     /** Forgets all failures. */
