@@ -19,7 +19,6 @@ import io.tempo.querier.facts.CountSpans;
 import io.tempo.querier.facts.CountTraces;
 import io.tempo.querier.facts.ErrorCounts;
 import io.tempo.querier.facts.ListMatchingTraces;
-import io.tempo.querier.facts.ReportNumbers;
 import io.tempo.querier.facts.StratumSizes;
 import io.tempo.querier.facts.SumStoredCounts;
 import io.tempo.querier.facts.TraceCounts;
@@ -34,7 +33,6 @@ import io.tempo.querier.plan.ReadBudget;
 import io.tempo.querier.plan.ReadPlanner;
 import io.tempo.querier.plan.SampleLimit;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -59,11 +57,6 @@ import java.util.stream.LongStream;
  * entry, and the affected figures are marked as estimates. Not thread-safe.
  */
 public final class FilteredTraces {
-    /** The warning to show when traces were sampled before they were stored. */
-    private static final String THRESHOLDS =
-            "These traces were sampled before they were stored. Counts and shares are estimates for"
-                    + " all requests, weighted by the threshold in the trace state.";
-
     private final DiagnosisSession session;
     private final DiagnosisFilter filter;
     private final FactReader reader;
@@ -584,29 +577,6 @@ public final class FilteredTraces {
         return spans.calls();
     }
 
-    /** Returns whether any of the traces counted so far was sampled before it was stored. */
-    private boolean isWeighted() throws InterruptedException {
-        boolean ofSpans =
-                operations != null
-                        && hasThresholds(
-                                operations,
-                                filter.isEverything() ? 1 : selectedTraces().weightOfSplit());
-        return ofSpans
-                || (counts != null
-                        && (hasThresholds(counts.countTable(), selectedTraces.weightOfSplit())
-                                || (isExact() && counts.errors().isWeighted())));
-    }
-
-    /**
-     * Returns whether any of the counted traces was sampled by an SDK or a collector before it was
-     * stored. {@code read} is the weight that every count has anyway, such as 5 if the diagnosis
-     * reads only a fifth of the stored traces. Any higher weight must come from earlier sampling.
-     */
-    private static boolean hasThresholds(CountTable countTable, double read) {
-        return countTable.tallies().keySet().stream()
-                .anyMatch(one -> one.adjustedCount() > 1.001 * read);
-    }
-
     /**
      * Runs a search on a sample of up to {@code traces} traces that have spans of a service. {@code
      * service} is the service's full name.
@@ -630,56 +600,23 @@ public final class FilteredTraces {
      * estimates.
      */
     public List<String> warnings() throws InterruptedException {
-        List<String> warnings = new ArrayList<>(session.unreadable());
-        if (isLimited()) {
-            // The response says in a field of its own that the request's limit has applied.
-            warnings.addAll(errorsOfAll == null ? List.of() : errorsOfAll.warnings());
-        } else if (coverage() instanceof BlockSample sample) {
-            BlockSample largest =
-                    errorsOfAll == null ? sample : errorsOfAll.readPlan().sample().orElse(sample);
-            warnings.add(
-                    largest.warning(
-                            filter.isEverything()
-                                    ? ", and from precomputed counts, which do not join split"
-                                            + " traces"
-                                    : ""));
-        } else {
-            coverage().warning().ifPresent(warnings::add);
-        }
-        if (selectedTraces != null && selectedTraces.splitWeight() > 1) {
-            warnings.add(
-                    "The query relates spans, and was tested on only %s of the traces that are stored"
-                                    .formatted(
-                                            ReportNumbers.percent(1 / selectedTraces.splitWeight()))
-                            + " in several blocks. The figures are estimates, and rare errors may"
-                            + " be missing. Choose a shorter time to see all.");
-        }
-        if (!missingErrors.isEmpty() && withErrorDetails) {
-            warnings.add(
-                    "No sampled block has %s, which the list leaves out. Choose a shorter time to see all."
-                            .formatted(ReportNumbers.count(missingErrors.size(), "rare error")));
-        }
+        // This comes first, because it may have to count the traces.
+        Optional<Coverage> coverage = isLimited() ? Optional.empty() : Optional.of(coverage());
+        return new CountWarnings(
+                        this,
+                        coverage,
+                        selectedTraces,
+                        counts,
+                        operations,
+                        errorsOfAll,
+                        withErrorDetails && !isLimited() && mergesRareErrors(),
+                        withErrorDetails ? missingErrors.size() : 0)
+                .list();
+    }
+
+    private boolean mergesRareErrors() {
         TraceCounts withErrors =
                 counts != null || errorsOfAll == null ? counts : errorsOfAll.counts;
-        if (withErrorDetails && !isLimited() && withErrors != null && withErrors.errors().isCut()) {
-            warnings.add(
-                    "There are thousands of different errors, so rare ones are counted together."
-                            + " Counts that are marked may be too low, and a group of their size"
-                            + " may be missing. Choose a shorter time or one service to see more.");
-        }
-        Optional<String> duplicates = session.queries().duplicatesWarning(filter.nanos());
-        if (duplicates.isPresent()) {
-            warnings.add(duplicates.get());
-        } else if (!readPlan().samplesBlocks()
-                && (!isLimited() || counts != null)
-                && repeats() > 0) {
-            warnings.add(
-                    "Some spans of this time were sent twice, or their traces have several roots (%s). They may count twice until their blocks are compacted."
-                            .formatted(ReportNumbers.count(repeats(), "case")));
-        }
-        if (isWeighted()) {
-            warnings.add(THRESHOLDS);
-        }
-        return warnings.stream().distinct().toList();
+        return withErrors != null && withErrors.errors().isCut();
     }
 }

@@ -1,0 +1,116 @@
+package io.tempo.querier.diagnosis.traces;
+
+import io.tempo.core.counts.CountTable;
+import io.tempo.querier.facts.ReportNumbers;
+import io.tempo.querier.facts.TraceCounts;
+import io.tempo.querier.facts.scan.SelectedTraces;
+import io.tempo.querier.plan.BlockSample;
+import io.tempo.querier.plan.Coverage;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The warnings about what {@link FilteredTraces} has counted so far. Whatever has not been counted
+ * is null.
+ *
+ * @param coverage empty if the request's limit has applied, which responses say in a field
+ * @param errorsOfAll the separate plan that counts the errors
+ * @param missingErrors the number of errors that no sampled block has
+ */
+record CountWarnings(
+        FilteredTraces traces,
+        Optional<Coverage> coverage,
+        SelectedTraces selected,
+        TraceCounts counts,
+        CountTable operations,
+        FilteredTraces errorsOfAll,
+        boolean mergesRareErrors,
+        int missingErrors) {
+
+    private static final String THRESHOLDS =
+            "These traces were sampled before they were stored. Counts and shares are estimates for"
+                    + " all requests, weighted by the threshold in the trace state.";
+
+    List<String> list() throws InterruptedException {
+        List<String> warnings = new ArrayList<>(traces.session().unreadable());
+        if (coverage.isPresent()) {
+            describe(coverage.get()).ifPresent(warnings::add);
+        } else if (errorsOfAll != null) {
+            warnings.addAll(errorsOfAll.warnings());
+        }
+        if (selected != null && selected.splitWeight() > 1) {
+            warnings.add(
+                    "The query relates spans, and was tested on only %s of the traces that are stored"
+                                    .formatted(ReportNumbers.percent(1 / selected.splitWeight()))
+                            + " in several blocks. The figures are estimates, and rare errors may"
+                            + " be missing. Choose a shorter time to see all.");
+        }
+        if (missingErrors > 0) {
+            warnings.add(
+                    "No sampled block has %s, which the list leaves out. Choose a shorter time to see all."
+                            .formatted(ReportNumbers.count(missingErrors, "rare error")));
+        }
+        if (mergesRareErrors) {
+            warnings.add(
+                    "There are thousands of different errors, so rare ones are counted together."
+                            + " Counts that are marked may be too low, and a group of their size"
+                            + " may be missing. Choose a shorter time or one service to see more.");
+        }
+        duplicates().ifPresent(warnings::add);
+        if (isWeighted()) {
+            warnings.add(THRESHOLDS);
+        }
+        return warnings.stream().distinct().toList();
+    }
+
+    private Optional<String> describe(Coverage read) {
+        if (!(read instanceof BlockSample sample)) {
+            return read.warning();
+        }
+        BlockSample largest =
+                errorsOfAll == null ? sample : errorsOfAll.readPlan().sample().orElse(sample);
+        return Optional.of(
+                largest.warning(
+                        traces.filter().isEverything()
+                                ? ", and from precomputed counts, which do not join split traces"
+                                : ""));
+    }
+
+    private Optional<String> duplicates() throws InterruptedException {
+        Optional<String> known =
+                traces.session().queries().duplicatesWarning(traces.filter().nanos());
+        boolean hasListing =
+                !traces.readPlan().samplesBlocks() && (!traces.isLimited() || counts != null);
+        if (known.isPresent() || !hasListing || traces.repeats() == 0) {
+            return known;
+        }
+        return Optional.of(
+                "Some spans of this time were sent twice, or their traces have several roots (%s). They may count twice until their blocks are compacted."
+                        .formatted(ReportNumbers.count(traces.repeats(), "case")));
+    }
+
+    /** Returns whether any of the traces counted so far was sampled before it was stored. */
+    private boolean isWeighted() throws InterruptedException {
+        boolean ofSpans =
+                operations != null
+                        && hasThresholds(
+                                operations,
+                                traces.filter().isEverything() ? 1 : selected.weightOfSplit());
+        return ofSpans
+                || (counts != null
+                        && (hasThresholds(counts.countTable(), selected.weightOfSplit())
+                                || (traces.isExact() && counts.errors().isWeighted())));
+    }
+
+    /**
+     * Returns whether any of the counted traces was sampled by an SDK or a collector before it was
+     * stored. {@code read} is the weight that every count has anyway, such as 5 if the diagnosis
+     * reads only a fifth of the stored traces. Any higher weight must come from earlier sampling.
+     */
+    private static boolean hasThresholds(CountTable countTable, double read) {
+        return countTable.tallies().keySet().stream()
+                .anyMatch(one -> one.adjustedCount() > 1.001 * read);
+    }
+}
