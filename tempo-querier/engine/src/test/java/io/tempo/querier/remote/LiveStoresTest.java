@@ -3,6 +3,7 @@ package io.tempo.querier.remote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.ingest.kafka.LiveStoreMember;
 import io.tempo.core.ingest.kafka.PartitionOwnership;
 import io.tempo.core.search.AnswerTooLargeException;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -202,6 +204,26 @@ final class LiveStoresTest extends LiveStoresFixture {
 
         assertThat(a.metrics.get("tempo_live_store_lagged_requests").counter().count()).isOne();
         assertThat(doubts.get()).as("calls that have timed out").isZero();
+    }
+
+    @Test
+    void aLargeJobIsNotRepeatedWhileTheOtherLiveStoreWorksOnIt() throws Exception {
+        TestLiveStore a = store("a", "zone-a");
+        TestLiveStore b = store("b", "zone-b");
+        SpanColumns section = FrontendKit.section(0);
+        for (int copy = 0; copy <= 100_000 / section.spanCount; copy++) {
+            a.add(0, new UUID(3, copy), section);
+        }
+        add(b, 0);
+        ofFrontend = Ownerships.withoutOwners(1);
+        ownedBy(a, b);
+        querier(settings("zone-a", Duration.ofMillis(30), Duration.ofSeconds(2)));
+        a.lag = Duration.ofMillis(1);
+        b.gate = new CountDownLatch(1);
+
+        kit.metricsJobs();
+
+        assertThat(a.asked).hasPositiveValue().hasValueLessThanOrEqualTo(b.asked.get());
     }
 
     @Test
