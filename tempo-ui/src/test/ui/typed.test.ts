@@ -1,5 +1,6 @@
 import { conditionsOf } from '../../main/ui/query/conditions';
-import { isPlain, retyped, splitTyped, withoutComments, withTracesOf } from '../../main/ui/query/typed';
+import { withoutComments } from '../../main/ui/query/tokens';
+import { isPlain, retyped, splitTyped, withTracesOf } from '../../main/ui/query/typed';
 import { spansWith, withWordsFunction } from '../../main/ui/query/words';
 import { withKnown } from '../../main/ui/views/search/useSearch';
 import { equal, test } from './testing';

@@ -17,8 +17,9 @@ import { useCorrection, useMistake } from './mistake';
 import { QueryBox } from './QueryBox';
 import { QueryChip } from './QueryChip';
 import { RangeField } from './RangeField';
+import { withoutComments } from './tokens';
 import { translate } from './translate';
-import { isPlain, retyped, withoutComments } from './typed';
+import { isPlain, retyped } from './typed';
 import { withWordsFunction } from './words';
 
 const Library = later(() => import('./Library').then((menu) => menu.Library));

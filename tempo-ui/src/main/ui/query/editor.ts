@@ -229,7 +229,7 @@ const look = EditorView.theme({
   '&.cm-focused .cm-nonmatchingBracket': { color: 'var(--bad)', background: 'none' },
   '.string': { color: 'light-dark(#17734a, #8fd6ab)' },
   '.number, .keyword': { color: 'light-dark(#a2460c, #f3b27a)' },
-  '.operator, .brace': { color: 'var(--soft)' },
+  '.operator, .brace, .comment': { color: 'var(--soft)' },
   '.word': { color: 'light-dark(#3343a8, #b3bdff)' },
   '.wrong': { textDecoration: 'underline wavy var(--bad-fill)', textUnderlineOffset: '4px' },
   '.cm-tooltip': {

@@ -1,5 +1,5 @@
 /** The kind of a token, for highlighting, completion and the builder. Only the server validates queries. */
-export type Kind = 'blank' | 'string' | 'number' | 'operator' | 'brace' | 'word' | 'keyword' | 'other';
+export type Kind = 'blank' | 'comment' | 'string' | 'number' | 'operator' | 'brace' | 'word' | 'keyword' | 'other';
 
 export interface Token {
   kind: Kind;
@@ -10,6 +10,8 @@ export interface Token {
 
 const PIECES: [Kind, RegExp][] = [
   ['blank', /\s+/y],
+  // A comment must stand apart, since a path such as /api/*/* looks like one.
+  ['comment', /(?<=[\s})])(?:\/\/.*|\/\*[^]*?\*\/)/y],
   ['string', /"(?:\\[^]|[^"\\])*"?|`[^`]*`?/y],
   ['number', /\d+(?:\.\d+)?(?:ns|us|µs|ms|s|m|h|d)?(?:\d+(?:\.\d+)?(?:ns|us|µs|ms|s|m|h))*(?![\w.])/y],
   // A name may have parts in quotes, as in span."with blank".
@@ -44,9 +46,17 @@ export function tokenize(query: string): Token[] {
   return tokens;
 }
 
-/** The tokens of a query, without white space. */
+/** The tokens of a query, without white space and comments. */
 export function wordsOf(query: string): Token[] {
-  return tokenize(query).filter(({ kind }) => kind !== 'blank');
+  return tokenize(query).filter(({ kind }) => kind !== 'blank' && kind !== 'comment');
+}
+
+/** Removes TraceQL's comments, which would swallow the stages that pages append. */
+export function withoutComments(query: string): string {
+  return tokenize(query)
+    .map(({ kind, text }) => (kind === 'comment' ? ' ' : text))
+    .join('')
+    .trim();
 }
 
 export const COMPARISONS = ['=', '!=', '=~', '!~', '>', '>=', '<', '<='];

@@ -1,7 +1,7 @@
 import { fieldName } from '../api/fields';
 import { conditionText, filterOf, queryOf, splitExclusion, type Condition } from './conditions';
 import { stagesOf, written } from './stages';
-import { wordsOf } from './tokens';
+import { withoutComments, wordsOf } from './tokens';
 import { plain } from './words';
 
 const VALID_FIELD =
@@ -12,8 +12,6 @@ const SHORT_NAMES = new Map([
   ['operation', 'name'],
 ]);
 const TRACEQL = /^[\s(]*\{(?!\s*"[^"]*"\s*:)/;
-// A comment must stand apart, since a path such as /api/*/* looks like one.
-const STRING_OR_COMMENT = /("(?:\\[^]|[^"\\])*"|`[^`]*`)|(?<=[\s})])(?:\/\/.*|\/\*[^]*?\*\/)/g;
 const NUMBER = /^-?(\d+\.?\d*|\.\d+)$/;
 const CONSTANT = /^(-?(\d+\.?\d*|\.\d+)(e\d+)?|(\d[\d.]*(ns|us|µs|ms|s|m|h|d|w|y))+|true|false|nil|minInt|maxInt)$/;
 
@@ -55,11 +53,6 @@ function literalFor(field: string, operator: string, value: string): string {
 /** Whether a text is something else than TraceQL, such as words or a line of JSON, which the server has to interpret. */
 export function isPlain(typed: string): boolean {
   return typed.trim() !== '' && (!TRACEQL.test(typed) || splitTyped(typed).traceQl !== '');
-}
-
-/** Removes TraceQL's comments, which would swallow the stages that pages append. */
-export function withoutComments(query: string): string {
-  return query.replace(STRING_OR_COMMENT, (_, string?: string) => string ?? ' ').trim();
 }
 
 /** Splits a text into the TraceQL that it begins with, and words after it. Without such words, all is `text`. */
