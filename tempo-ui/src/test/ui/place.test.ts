@@ -44,6 +44,9 @@ test('completion knows what may follow', () => {
     '{ } | rate() by (name, res¦)': 'field',
     '{ } | quantile_over_time(duration, .5) ¦': 'more stages',
     '{ } with (¦': 'hint',
+    '{ a = 1 && // only th¦': 'nothing',
+    '{ /* one¦ */ }': 'nothing',
+    '{ /* one */¦ }': 'field',
   };
   for (const [text, expected] of Object.entries(wanted)) {
     equal([text, at(text).wanted], [text, expected]);

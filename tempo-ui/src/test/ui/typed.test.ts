@@ -17,11 +17,18 @@ test('words after TraceQL narrow it', () => {
 });
 
 test('comments are removed, and paths are not taken for them', () => {
-  for (const commented of ['{ a = " // " } /* with */', '{ a = " // " }// note', '{ a = " // " } // see (b) too']) {
+  for (const commented of [
+    '{ a = " // " } /* with */',
+    '{ a = " // " }// note',
+    '{ a = " // " } // see (b) too',
+    '// first\n{ a = " // " } // last',
+    '/* first */ { a = " // "/* it"s */} // last',
+  ]) {
     equal(isPlain(commented), false);
     equal(withoutComments(commented), '{ a = " // " }');
   }
-  for (const text of ['/api/*/*', '/*/orders', 'route=/*', 'https://a/b']) {
+  for (const text of ['/api/*/*', '/*/orders', 'route=/*', 'https://a/b', '/*/orders/*/items', 'GET //double']) {
+    equal(splitTyped(`// note\n{ a = 1 } ${text}`), { traceQl: '{ a = 1 }', text });
     equal(splitTyped(`{ a = 1 } /* note */ ${text}`), { traceQl: '{ a = 1 }', text });
   }
 });

@@ -1,4 +1,4 @@
-import { COMPARISONS, wordsOf, type Token } from './tokens';
+import { COMPARISONS, tokenize, wordsOf, type Token } from './tokens';
 
 /** The kind of token expected at the cursor: a field, a value to compare it with, and so on. */
 export type Wanted =
@@ -34,6 +34,9 @@ export function placeAt(text: string, cursor: number): Place {
   const [from, to] = current ? [current.from, current.to] : [cursor, cursor];
   const before = tokens.filter((token) => token.to <= from);
   const place = { from, to, typed: text.slice(from, cursor), field: '', others: '' };
+  if (isInComment(text, cursor)) {
+    return { ...place, wanted: 'nothing' };
+  }
   if (tokens.length === 0) {
     return { ...place, to: text.length, from: 0, wanted: 'query' };
   }
@@ -54,6 +57,12 @@ export function placeAt(text: string, cursor: number): Place {
     return { ...place, wanted: 'field' };
   }
   return { ...place, wanted: last!.kind === 'word' ? 'comparison' : current ? 'nothing' : 'more conditions' };
+}
+
+function isInComment(query: string, cursor: number): boolean {
+  return tokenize(query).some(
+    ({ kind, text, from, to }) => kind === 'comment' && from < cursor && cursor < (text[1] === '/' ? to + 1 : to),
+  );
 }
 
 function outside(before: Token[], last: Token | undefined, typing: boolean): Wanted {

@@ -10,8 +10,8 @@ export interface Token {
 
 const PIECES: [Kind, RegExp][] = [
   ['blank', /\s+/y],
-  // A comment must stand apart, since a path such as /api/*/* looks like one.
-  ['comment', /(?<=[\s})])(?:\/\/.*|\/\*[^]*?\*\/)/y],
+  // A path such as /*/orders/*/items is no comment.
+  ['comment', /\/\/.*|\/\*(?:(?!\*\/)[^])*\*\/(?![\p{L}\p{N}])/uy],
   ['string', /"(?:\\[^]|[^"\\])*"?|`[^`]*`?/y],
   ['number', /\d+(?:\.\d+)?(?:ns|us|µs|ms|s|m|h|d)?(?:\d+(?:\.\d+)?(?:ns|us|µs|ms|s|m|h))*(?![\w.])/y],
   // A name may have parts in quotes, as in span."with blank".

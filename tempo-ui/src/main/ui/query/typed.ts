@@ -52,22 +52,26 @@ function literalFor(field: string, operator: string, value: string): string {
 
 /** Whether a text is something else than TraceQL, such as words or a line of JSON, which the server has to interpret. */
 export function isPlain(typed: string): boolean {
-  return typed.trim() !== '' && (!TRACEQL.test(typed) || splitTyped(typed).traceQl !== '');
+  return typed.trim() !== '' && (!TRACEQL.test(withoutComments(typed)) || splitTyped(typed).traceQl !== '');
 }
 
-/** Splits a text into the TraceQL that it begins with, and words after it. Without such words, all is `text`. */
+/**
+ * Splits a text into the TraceQL that it begins with, and words after it. Without such words, all is `text`.
+ * Only the TraceQL can have comments.
+ */
 export function splitTyped(typed: string): { traceQl: string; text: string } {
-  const bare = withoutComments(typed);
-  const tokens = wordsOf(bare);
-  const last = tokens.findLast(({ text }) => text === '}' || text === ')');
-  const [traceQl, text] = [bare.slice(0, last?.to ?? 0), bare.slice(last?.to ?? 0)];
+  const tokens = wordsOf(typed);
+  const last = tokens.findLastIndex(({ text }) => text === '}' || text === ')');
+  const firstWord = tokens[last + 1]?.from ?? typed.length;
+  const [traceQl, text] = [withoutComments(typed.slice(0, firstWord)), typed.slice(firstWord).trim()];
   const count = (bracket: string) => tokens.filter((token) => token.text === bracket).length;
   const isSplit =
     TRACEQL.test(traceQl) &&
     count('{') === count('}') &&
-    /^\s+(?!(with|by)\b)(-?[\p{L}"/]|\d)[^{(]*$/u.test(text) &&
-    !/^\s+(and|or)\s*$/i.test(text);
-  return isSplit ? { traceQl: traceQl.trim(), text: text.trim() } : { traceQl: '', text: typed };
+    /\s$/.test(typed.slice(0, firstWord)) &&
+    /^(?!(with|by)\b)(-?[\p{L}"/]|\d)[^{(]*$/u.test(text) &&
+    !/^(and|or)$/i.test(text);
+  return isSplit ? { traceQl, text } : { traceQl: '', text: typed };
 }
 
 /** Narrows a query to the traces that another one finds too. */

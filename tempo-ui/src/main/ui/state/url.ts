@@ -1,3 +1,4 @@
+import { withoutComments } from '../query/tokens';
 import { withWordsFunction } from '../query/words';
 import { choosing, following } from './chosen';
 import { Store, useStore } from './store';
@@ -9,7 +10,7 @@ const shown = new Store(currentView());
 
 export function currentView(): View {
   const view = Object.fromEntries(new URLSearchParams(location.search));
-  return view.q ? { ...view, q: withWordsFunction(view.q) } : view;
+  return view.q ? { ...view, q: withWordsFunction(withoutComments(view.q)) } : view;
 }
 
 /** The URL of a view. Parameters without a value are omitted; the tenant is kept. */
