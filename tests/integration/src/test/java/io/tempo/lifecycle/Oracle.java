@@ -16,7 +16,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -65,8 +64,8 @@ final class Oracle {
     /** By tenant, how far a scheduler's clock is ahead, if the deletion may not be delayed. */
     private final Map<String, Duration> schedulerLeads = new HashMap<>();
 
-    /** Spans that a lasting fault of the bucket may keep from being deleted. */
-    Predicate<ModelSpan> undeletable = _ -> false;
+    /** The folder of the block that the bucket fails to delete; empty if there is none. */
+    String undeletable = "";
 
     Oracle(InstantSource clock, Duration retentionInterval, Duration deletionDelay) {
         this.clock = clock;
@@ -288,8 +287,7 @@ final class Oracle {
             case QUEUED -> false;
             case STORED, IN_DOUBT, HIDDEN ->
                     passes.haveRunWithRetention(
-                                    PASSES_TO_ERASE, latestRemoval(span).plus(deletionDelay))
-                            && !undeletable.test(span);
+                            PASSES_TO_ERASE, latestRemoval(span).plus(deletionDelay));
         };
     }
 }

@@ -2,8 +2,13 @@ package io.tempo.lifecycle;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.databind.JsonNode;
+
+import io.tempo.core.json.Json;
 import io.tempo.simulation.SimulatedProcess;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -87,9 +92,28 @@ final class StorageChecks {
         if (!model.exists(folder + "meta.compacted.json")) {
             return model.oracle.mayHaveUnfinishedBlocks();
         }
+        if (isOrReplacesUndeletable(folder)) {
+            return true;
+        }
         boolean isEmptied =
                 !model.exists(folder + "successor") && !model.exists(folder + "expired.json");
         return isEmptied && model.redactions.wereJustOpen();
+    }
+
+    private boolean isOrReplacesUndeletable(String folder) {
+        String meta = folder + "meta.compacted.json";
+        if (model.oracle.undeletable.isEmpty() || !model.exists(meta)) {
+            return false;
+        }
+        String tenant = folder.substring(0, folder.indexOf('/') + 1);
+        try {
+            JsonNode replaced = Json.MAPPER.readTree(model.read(meta)).path("replaces");
+            return folder.equals(model.oracle.undeletable)
+                    || replaced.valueStream()
+                            .anyMatch(id -> isOrReplacesUndeletable(tenant + id.asText() + "/"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** A block expires with its last span, so a long one keeps its first spans too long. */

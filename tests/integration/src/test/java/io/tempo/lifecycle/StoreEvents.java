@@ -15,9 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import java.util.SortedSet;
 import java.util.function.BiPredicate;
-import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -82,7 +80,7 @@ final class StoreEvents {
                 (operation, key) -> {
                     if (operation.equals("delete") && stuck[0].isEmpty() && isReplacedBlock(key)) {
                         stuck[0] = Model.folder(key);
-                        model.oracle.undeletable = spansNear(stuck[0]);
+                        model.oracle.undeletable = stuck[0];
                         model.coverage.add(Mechanism.UNDELETABLE_BLOCK);
                     }
                     return operation.equals("delete") && key.equals(stuck[0] + "data.parquet");
@@ -92,7 +90,7 @@ final class StoreEvents {
         model.pass(Policy.LONGEST.plusDays(1));
         model.simulation.storeFaults().heal();
         model.oracle.hinderUntil(model.now());
-        model.oracle.undeletable = _ -> false;
+        model.oracle.undeletable = "";
     }
 
     private boolean isReplacedBlock(String key) {
@@ -101,30 +99,6 @@ final class StoreEvents {
                 && model.exists(folder + "meta.compacted.json")
                 && model.exists(folder + "data.parquet")
                 && !model.exists(folder + "expired.json");
-    }
-
-    /** The spans that can be in the same merged block as those of a folder, now or later. */
-    private Predicate<ModelSpan> spansNear(String folder) {
-        Map<String, SortedSet<String>> holders = model.storage.holders();
-        List<Instant> arrivals =
-                model.oracle.spans(TENANT).stream()
-                        .filter(span -> StorageChecks.blocks(holders, span).contains(folder))
-                        .flatMap(span -> Stream.of(span.latestArrival, storedBy(span)))
-                        .distinct()
-                        .toList();
-        // A span of the Kafka receiver has arrived at some time before a query first found it.
-        Duration near = Duration.ofHours(2);
-        return span ->
-                arrivals.stream()
-                        .anyMatch(
-                                t ->
-                                        t.plus(near).isAfter(span.earliestArrival)
-                                                && t.minus(near).isBefore(span.latestArrival));
-    }
-
-    /** The Kafka receiver may have stored a span of its backlog only now. */
-    private Instant storedBy(ModelSpan span) {
-        return span.state == ModelSpan.State.QUEUED ? model.now() : span.latestArrival;
     }
 
     /** As a copy of the bucket does that meets the renaming of a meta. */
