@@ -110,6 +110,18 @@ final class SharedMachineTest {
     }
 
     @Test
+    void blocksAreCutAfterTheClockWasAheadForOnePush() throws Exception {
+        kit.start();
+        push(1);
+        kit.clock.advance(Duration.ofHours(7));
+        push(2);
+        kit.clock.advance(Duration.ofHours(-7));
+        kit.pass(BLOCK);
+        kit.pass(BLOCK);
+        assertThat(kit.parts()).isEqualTo("B");
+    }
+
+    @Test
     void logOfALargerHeapBecomesItsBlockInSeveralPasses() throws Exception {
         kit.settings = kit.settings(64 << 20, 0, 256 << 20);
         kit.start();

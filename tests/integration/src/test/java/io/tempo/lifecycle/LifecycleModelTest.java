@@ -417,6 +417,14 @@ class LifecycleModelTest {
                 FINISHED_REDACTIONS);
     }
 
+    @Test
+    @FullSuite
+    void blockIsWrittenAfterClockWasBrieflyAhead() throws IOException {
+        check(
+                "FOLDER,280114036,PUSH_WITH_WRONG_TIME:166,SET_CLOCK_AHEAD:954,PUSH:506,"
+                        + "CHECK_AT_REST:71");
+    }
+
     // ---- runs by hand ----
 
     /** Runs the scenarios of a property, which are separated by semicolons. */
