@@ -40,7 +40,8 @@ final class WrongClocks {
 
     /**
      * A clock that is behind dates a block before its spans, so the fragments of a trace may seem
-     * too far apart to be joined.
+     * too far apart to be joined. Fragments that arrive at the same time are apart only if the
+     * clock was set twice.
      */
     boolean mayHaveSeparated(ModelTrace trace) {
         if (periods.isEmpty()) {
@@ -48,7 +49,8 @@ final class WrongClocks {
         }
         List<ModelSpan> sent = trace.sentSpans();
         return sent.stream().anyMatch(span -> errors(span).getFirst().isNegative())
-                && sent.stream().map(span -> span.earliestArrival).distinct().count() > 1;
+                && (sent.stream().map(span -> span.earliestArrival).distinct().count() > 1
+                        || errors(sent.getFirst()).size() > 2);
     }
 
     private List<Duration> errors(ModelSpan span) {
