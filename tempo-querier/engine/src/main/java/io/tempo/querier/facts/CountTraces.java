@@ -56,7 +56,7 @@ public record CountTraces(
 
     @Override
     public void answer(FactSource source, FactResult.Builder answer) throws IOException {
-        SelectedTraces.Rows rows = selectedTraces.divide(source);
+        SelectedTraces.Rows rows = selectedTraces.divide(source, neededFragments());
         TraceCounter counter =
                 new TraceCounter(
                         answer.countTable(spec), answer.errors, answer.strata, withErrorDetails);
@@ -68,6 +68,15 @@ public record CountTraces(
         if (!rows.fragments().isEmpty() && !tests.isEmpty()) {
             list(source, rows, answer.list);
         }
+    }
+
+    private SelectedTraces.Fragments neededFragments() {
+        if (tests.isEmpty()) {
+            return SelectedTraces.Fragments.NONE;
+        }
+        return tests.equals(List.of(selectedTraces.filter()))
+                ? SelectedTraces.Fragments.MATCHING
+                : SelectedTraces.Fragments.ALL;
     }
 
     private void list(FactSource source, SelectedTraces.Rows rows, PackedColumns.Builder list)

@@ -8,6 +8,7 @@ import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.ReadWindow;
 
 import java.io.IOException;
+import java.util.BitSet;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
@@ -50,7 +51,8 @@ public record ListOrphans(ReadWindow window, boolean withRoots) implements FactQ
         TraceFacts facts = window.rowsOf(source);
         IntPredicate isRead = window.readIn(source, facts);
         boolean areRandom = !window.onlyErrors() && source.hasRandomIds();
-        for (int row = 0; row < facts.size(); row++) {
+        BitSet rows = withRoots ? facts.allRows() : facts.rowsWithBoundarySpans();
+        for (int row = rows.nextSetBit(0); row >= 0; row = rows.nextSetBit(row + 1)) {
             if (withRoots && facts.spanType(facts.top(row)).isRoot() && window.has(facts, row)) {
                 answer.list.addRow().set(KEY, facts.hash(row) + source.salt());
             }

@@ -29,7 +29,8 @@ public record ReadFragments(
         implements FactQuery {
     @Override
     public void answer(FactSource source, FactResult.Builder answer) throws IOException {
-        SelectedTraces.Rows rows = SelectedTraces.ofAll(window, split).divide(source);
+        SelectedTraces.Rows rows =
+                SelectedTraces.ofAll(window, split).divide(source, SelectedTraces.Fragments.ALL);
         TraceFacts traces = rows.traces();
         BitSet fragments = rows.fragments();
         BitSet failing = new BitSet();

@@ -58,7 +58,7 @@ public record SampleCallTrees(SelectedTraces selectedTraces, SamplingRates rates
 
     @Override
     public void answer(FactSource source, FactResult.Builder answer) throws IOException {
-        SelectedTraces.Rows rows = selectedTraces.divide(source);
+        SelectedTraces.Rows rows = selectedTraces.divide(source, SelectedTraces.Fragments.ALL);
         TraceFacts traces = rows.traces();
         boolean areRandom = traces.size() >= LEAST_SORTED_ROWS && source.hasRandomIds();
         BitSet drawn = new BitSet();

@@ -11,9 +11,9 @@ import io.tempo.core.search.TraceOrder;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.function.IntFunction;
-import java.util.stream.IntStream;
 
 /**
  * The facts of each trace of a table, in one row per trace, with the trace's errors and its orphans
@@ -220,6 +220,31 @@ public final class TraceFacts implements Cacheable {
         return (traces.getInt(FLAGS, row) & HAS_BOUNDARY_SPANS) != 0;
     }
 
+    /** Returns a new set of all rows. */
+    public BitSet allRows() {
+        BitSet rows = new BitSet();
+        rows.set(0, size());
+        return rows;
+    }
+
+    /** Returns a new set of the rows that {@linkplain #hasErrors have errors}. */
+    public BitSet rowsWithErrors() {
+        return tracesIn(errors);
+    }
+
+    /** Returns a new set of the rows that {@linkplain #hasBoundarySpans have boundary spans}. */
+    public BitSet rowsWithBoundarySpans() {
+        return tracesIn(boundarySpans);
+    }
+
+    private static BitSet tracesIn(PackedColumns table) {
+        BitSet rows = new BitSet();
+        for (int row = 0; row < table.rows(); row++) {
+            rows.set(table.getInt(TRACE, row));
+        }
+        return rows;
+    }
+
     /**
      * Returns whether the row has only exceptions from log records. The spans that logged them are
      * in another block, or were never stored.
@@ -299,7 +324,7 @@ public final class TraceFacts implements Cacheable {
     /** Returns a copy with only the traces that have errors. */
     public TraceFacts withErrors() {
         Builder some = new Builder();
-        IntStream.range(0, size()).filter(this::hasErrors).forEach(row -> some.copy(this, row));
+        rowsWithErrors().stream().forEach(row -> some.copy(this, row));
         return some.build();
     }
 

@@ -68,18 +68,29 @@ public record SelectedTraces(
      */
     public record Rows(TraceFacts traces, BitSet whole, BitSet fragments) {}
 
+    /** The fragments that a query needs. Finding all of them takes a lookup for every trace. */
+    public enum Fragments {
+        NONE,
+        /** Those whose own spans match the filter. */
+        MATCHING,
+        /** Those of the split traces that have passed the filter. */
+        SELECTED,
+        ALL
+    }
+
     /**
      * Divides the traces of a row group into two sets. The first has those that lie wholly in this
-     * block and pass the filter. The second has all that may have spans in other blocks too,
-     * whether they pass the filter or not.
+     * block and pass the filter. The second has those that may have spans in other blocks too: the
+     * needed ones, and perhaps more.
      */
-    public Rows divide(FactSource source) throws IOException {
+    public Rows divide(FactSource source, Fragments needed) throws IOException {
         TraceFacts facts = window.rowsOf(source);
+        BitSet candidates = candidates(source, facts, needed);
         IntPredicate isRead = window.readIn(source, facts);
         BitSet whole = new BitSet();
         BitSet fragments = new BitSet();
         long salt = source.salt();
-        for (int row = 0; row < facts.size(); row++) {
+        for (int row = candidates.nextSetBit(0); row >= 0; row = candidates.nextSetBit(row + 1)) {
             if (!isRead.test(row)) {
                 continue;
             }
@@ -101,12 +112,39 @@ public record SelectedTraces(
         return new Rows(facts, whole, fragments);
     }
 
+    /** Returns the rows that {@link #divide} must examine, which are few for a narrow filter. */
+    private BitSet candidates(FactSource source, TraceFacts facts, Fragments needed)
+            throws IOException {
+        if (needed == Fragments.ALL || (filter.isEmpty() && needed != Fragments.NONE)) {
+            return facts.allRows();
+        }
+        BitSet rows = window.skipsSuccesses() ? facts.rowsWithErrors() : facts.allRows();
+        // Testing the filter may read the block, which is needless without a trace to count.
+        boolean isTested =
+                !filter.isEmpty() && rows.stream().anyMatch(row -> window.has(facts, row));
+        if (needed == Fragments.MATCHING) {
+            return isTested ? source.matching(filter) : facts.allRows();
+        }
+        if (isTested) {
+            rows.and(source.matching(filter));
+        }
+        if (needed == Fragments.SELECTED && selected.size() > 0) {
+            long salt = source.salt();
+            for (int row = 0; row < facts.size(); row++) {
+                if (selects(facts.hash(row) + salt)) {
+                    rows.set(row);
+                }
+            }
+        }
+        return rows;
+    }
+
     /**
      * Returns the traces of a row group that pass the filter, divided by whether they may have
      * spans in other blocks too.
      */
     public Rows select(FactSource source) throws IOException {
-        Rows rows = divide(source);
+        Rows rows = divide(source, Fragments.SELECTED);
         if (filter.isEmpty()) {
             return rows;
         }
