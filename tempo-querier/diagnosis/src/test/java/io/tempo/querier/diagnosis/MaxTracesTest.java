@@ -171,6 +171,30 @@ class MaxTracesTest {
     }
 
     @Test
+    void aFailedRequestMatchesInABlockWithoutErrors() throws Exception {
+        Call stock = server("stock", 1).named("check").with("plan", "gold");
+        SpanSource source =
+                new SpanSource()
+                        .withRandomIds(new Random(1))
+                        .add(START, 6_000, stock)
+                        .add(START, 7, server("web", 1, call("stock", stock)).failing("declined"))
+                        .inBlocks(
+                                one ->
+                                        one.getScopeSpans(0).getSpans(0).getName().equals("check")
+                                                ? 1
+                                                : 0);
+
+        RequestReport report =
+                limited(
+                        source,
+                        SpanSource.PRESENT,
+                        session -> Requests.count(session, plan("gold"), 10));
+
+        assertThat(report.estimated()).contains("requests");
+        assertThat(report.failedRequests()).isEqualTo(7);
+    }
+
+    @Test
     void eachErrorHasItsTrueCountAndOutcome() throws Exception {
         assertThat(limited(session -> ErrorGroups.report(session, ALL, 10)).groups())
                 .extracting(
