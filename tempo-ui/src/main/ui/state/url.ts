@@ -1,4 +1,5 @@
 import { withoutComments } from '../query/tokens';
+import { isPlain } from '../query/typed';
 import { withWordsFunction } from '../query/words';
 import { choosing, following } from './chosen';
 import { Store, useStore } from './store';
@@ -10,7 +11,7 @@ const shown = new Store(currentView());
 
 export function currentView(): View {
   const view = Object.fromEntries(new URLSearchParams(location.search));
-  return view.q ? { ...view, q: withWordsFunction(withoutComments(view.q)) } : view;
+  return view.q ? { ...view, q: withWordsFunction(isPlain(view.q) ? view.q : withoutComments(view.q)) } : view;
 }
 
 /** The URL of a view. Parameters without a value are omitted; the tenant is kept. */

@@ -53,6 +53,9 @@ class RestartLoopTest extends WithEmptyServer {
         browser.see(".translation", "{ words(\"checkout\") }");
         browser.see("#query", "// with a note");
         browser.see(".summary", "3 traces");
+
+        browser.open(tempo.address("/ui/?q=checkout+//double"));
+        browser.see(".translation", "checkout //double");
     }
 
     @Test
