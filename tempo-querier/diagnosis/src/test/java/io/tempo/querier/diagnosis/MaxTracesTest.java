@@ -238,6 +238,16 @@ class MaxTracesTest {
         assertThat(narrow.estimated()).isEmpty();
     }
 
+    @Test
+    void tracesWhoseIdsCountUpAreNotSampled() throws Exception {
+        SpanSource source = new SpanSource().add(START, 12_000, server("web", 1)).inBlocks(_ -> 0);
+
+        RequestReport report =
+                limited(source, SpanSource.PRESENT, session -> Requests.count(session, ALL, 10));
+
+        assertThat(report).isEqualTo(source.ask(session -> Requests.count(session, ALL, 10)));
+    }
+
     private static double shareOf(DiagnosisFilter filter) throws Exception {
         return limited(
                 session -> FilteredTraces.of(session, filter, 10).readPlan().window().share());

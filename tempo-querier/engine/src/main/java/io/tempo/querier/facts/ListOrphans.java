@@ -46,6 +46,14 @@ public record ListOrphans(ReadWindow window, boolean withRoots) implements FactQ
         return IntStream.range(0, list.rows()).map(row -> list.getInt(HAS_ERRORS, row)).sum();
     }
 
+    /**
+     * Returns whether the result list of one row group shows {@linkplain FactSource#hasRandomIds
+     * random trace ids}. Release 0.10 may wrongly deny it.
+     */
+    public static boolean showsRandomIds(PackedColumns list) {
+        return list.rows() > 0 && list.getInt(HAS_RANDOM_ID, 0) != 0;
+    }
+
     @Override
     public void answer(FactSource source, FactResult.Builder answer) throws IOException {
         TraceFacts facts = window.rowsOf(source);
@@ -54,7 +62,10 @@ public record ListOrphans(ReadWindow window, boolean withRoots) implements FactQ
         BitSet rows = withRoots ? facts.allRows() : facts.rowsWithBoundarySpans();
         for (int row = rows.nextSetBit(0); row >= 0; row = rows.nextSetBit(row + 1)) {
             if (withRoots && facts.spanType(facts.top(row)).isRoot() && window.has(facts, row)) {
-                answer.list.addRow().set(KEY, facts.hash(row) + source.salt());
+                answer.list
+                        .addRow()
+                        .set(KEY, facts.hash(row) + source.salt())
+                        .set(HAS_RANDOM_ID, areRandom ? 1 : 0);
             }
             if (facts.hasBoundarySpans(row) && isRead.test(row)) {
                 for (BoundarySpan orphan : facts.boundarySpans(row)) {

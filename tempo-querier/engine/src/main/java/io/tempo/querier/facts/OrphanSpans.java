@@ -66,7 +66,7 @@ public record OrphanSpans(
                     long top = keyOf(keyOf(list.get(ListOrphans.KEY, row), parent), ~id);
                     repeats += tops.add(top) < known ? 1 : 0;
                 }
-                random += list.getInt(ListOrphans.HAS_RANDOM_ID, row);
+                random += parent == 0 ? 0 : list.getInt(ListOrphans.HAS_RANDOM_ID, row);
             }
         }
         // The same walk sizes the filters and fills them, so none that gets a key is empty.

@@ -136,7 +136,12 @@ public final class FilteredTraces {
         boolean dependsOnFilter =
                 needsSuccesses && !filter.isEverything() && !ofAll.equals(complete);
         double selected = dependsOnFilter ? selectedShare(session, filter, ofAll) : 1;
-        FactReader reader = session.read((planner, _) -> planner.within(most, complete, selected));
+        FactPlan limited = session.decide((planner, _) -> planner.within(most, complete, selected));
+        boolean isUnfair =
+                needsSuccesses
+                        && !limited.equals(complete)
+                        && !new FactReader(session, limited).hasRandomIds();
+        FactReader reader = session.read((_, _) -> isUnfair ? complete : limited);
         reader.plan().sample().ifPresent(sample -> session.keep(sample.memoryBytes()));
         FilteredTraces traces = new FilteredTraces(session, filter, reader, spec, null);
         traces.complete = reader.plan().window().equals(complete.window()) ? null : complete;
