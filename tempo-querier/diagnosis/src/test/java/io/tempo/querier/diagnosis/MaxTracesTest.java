@@ -248,6 +248,26 @@ class MaxTracesTest {
         assertThat(report).isEqualTo(source.ask(session -> Requests.count(session, ALL, 10)));
     }
 
+    @Test
+    void aSwitchToIdsThatCountUpEndsTheSampling() throws Exception {
+        SpanSource source =
+                new SpanSource()
+                        .withRandomIds(new Random(1))
+                        .add(START, 8_000, server("web", 1))
+                        .withRandomIds(null)
+                        .add(START + 60, 4_000, server("web", 1))
+                        .inBlocks(
+                                one ->
+                                        one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()
+                                                / ((START + 60) * 1_000_000_000L));
+
+        RequestReport report =
+                limited(source, SpanSource.PRESENT, session -> Requests.count(session, ALL, 10));
+
+        assertThat(report.estimated()).isEmpty();
+        assertThat(report.requests()).isEqualTo(12_000);
+    }
+
     private static double shareOf(DiagnosisFilter filter) throws Exception {
         return limited(
                 session -> FilteredTraces.of(session, filter, 10).readPlan().window().share());

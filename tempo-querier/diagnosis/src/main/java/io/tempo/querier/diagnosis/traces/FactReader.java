@@ -2,14 +2,12 @@ package io.tempo.querier.diagnosis.traces;
 
 import io.tempo.core.block.BlockIdentity;
 import io.tempo.core.block.BlockMeta;
-import io.tempo.core.counts.CountSpec;
 import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.split.SourceId;
 import io.tempo.querier.facts.FactQuery;
 import io.tempo.querier.facts.FactResult;
 import io.tempo.querier.facts.JoinQuery;
 import io.tempo.querier.facts.JoinResult;
-import io.tempo.querier.facts.ListOrphans;
 import io.tempo.querier.facts.OrphanSpans;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.frontend.FactJobs;
@@ -20,13 +18,11 @@ import io.tempo.querier.plan.JoinGroups;
 import io.tempo.querier.plan.JoinStrategy;
 
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 
 /**
@@ -98,26 +94,6 @@ public final class FactReader {
                             }
                         });
         session.facts().ask(exact, again, results);
-    }
-
-    /**
-     * Returns whether a share of the traces is a fair sample, judging by the largest block. The
-     * share is a block's lowest ids, which are its oldest traces if ids begin with a time.
-     */
-    boolean hasRandomIds() throws InterruptedException {
-        ToLongFunction<SourceSlice> traces =
-                one -> one.source().block().map(BlockMeta::totalObjects).orElse(0L);
-        Optional<SourceSlice> largest =
-                plan.rowGroups(plan.window(), false).stream()
-                        .filter(SourceSlice::isBlock)
-                        .max(Comparator.comparingLong(traces));
-        boolean[] areRandom = {true};
-        session.facts()
-                .ask(
-                        new ListOrphans(ReadWindow.of(0, CountSpec.MAX_SECOND), true),
-                        largest.stream().toList(),
-                        (_, result) -> areRandom[0] = ListOrphans.showsRandomIds(result.list()));
-        return areRandom[0];
     }
 
     /** Returns whether queriers join the split traces, so that {@link #joined} has only a few. */

@@ -138,9 +138,7 @@ public final class FilteredTraces {
         double selected = dependsOnFilter ? selectedShare(session, filter, ofAll) : 1;
         FactPlan limited = session.decide((planner, _) -> planner.within(most, complete, selected));
         boolean isUnfair =
-                needsSuccesses
-                        && !limited.equals(complete)
-                        && !new FactReader(session, limited).hasRandomIds();
+                needsSuccesses && !limited.equals(complete) && !RandomIds.areIn(limited, session);
         FactReader reader = session.read((_, _) -> isUnfair ? complete : limited);
         reader.plan().sample().ifPresent(sample -> session.keep(sample.memoryBytes()));
         FilteredTraces traces = new FilteredTraces(session, filter, reader, spec, null);
