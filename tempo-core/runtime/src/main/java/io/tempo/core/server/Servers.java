@@ -158,7 +158,7 @@ public final class Servers {
                                     reason(e.getCause())),
                     e.getCause());
         }
-        return server.activeLocalPort();
+        return server.activePort().localAddress().getPort();
     }
 
     private static String address(InetSocketAddress address) {
