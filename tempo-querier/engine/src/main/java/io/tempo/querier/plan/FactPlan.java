@@ -144,13 +144,25 @@ public record FactPlan(
             // read. Add 10%, since row groups differ a little in size.
             double share = Math.min(1, 1.1 * part.share());
             for (int group = 0; group < share * groups; group++) {
-                // Leave the last range open: metadata from another writer may list fewer row
-                // groups than the file has.
-                int end = group == groups - 1 ? Integer.MAX_VALUE : group + 1;
-                slices.add(source.on(rowGroups(source.source(), group, end)));
+                slices.add(rowGroup(source, group, groups));
             }
         }
         return slices;
+    }
+
+    /** Returns the row group in the middle of a block. */
+    public static SourceSlice middleRowGroup(SourceSlice block) {
+        int groups = SourceSizes.rowGroupsOf(block);
+        return groups <= 1 || isRowGroup(block.source())
+                ? block
+                : rowGroup(block, groups / 2, groups);
+    }
+
+    private static SourceSlice rowGroup(SourceSlice source, int group, int groups) {
+        // Leave the last range open: metadata from another writer may list fewer row groups than
+        // the file has.
+        int end = group == groups - 1 ? Integer.MAX_VALUE : group + 1;
+        return source.on(rowGroups(source.source(), group, end));
     }
 
     private static Scope.Source rowGroups(Scope.Source source, int from, int to) {

@@ -19,8 +19,6 @@ import java.util.stream.Stream;
  * which are its oldest traces if ids begin with a time or count up.
  */
 final class RandomIds {
-    private static final ReadWindow ALL_TIMES = ReadWindow.of(0, CountSpec.MAX_SECOND);
-
     private RandomIds() {}
 
     /**
@@ -33,15 +31,16 @@ final class RandomIds {
                         plan.sources(), one -> one.source().block().orElseThrow().totalObjects());
         Optional<SourceSlice> newest =
                 blockWithMost(session.facts().sources(), one -> one.times().max());
+        // If only some ids are not random, they shift the middle of a block more than its ends.
         List<SourceSlice> rowGroups =
                 Stream.concat(largest.stream(), newest.stream())
                         .distinct()
-                        .map(RandomIds::middleRowGroup)
+                        .map(FactPlan::middleRowGroup)
                         .toList();
         boolean[] areRandom = {true};
         session.facts()
                 .ask(
-                        new ListOrphans(ALL_TIMES, true),
+                        new ListOrphans(ReadWindow.ALL_TIMES, true),
                         rowGroups,
                         (_, result) -> areRandom[0] &= ListOrphans.showsRandomIds(result.list()));
         return areRandom[0];
@@ -50,17 +49,5 @@ final class RandomIds {
     private static Optional<SourceSlice> blockWithMost(
             List<SourceSlice> sources, ToLongFunction<SourceSlice> measure) {
         return sources.stream().filter(SourceSlice::isBlock).max(Comparator.comparingLong(measure));
-    }
-
-    /** If only some ids are not random, they shift the middle of a block more than its ends. */
-    private static SourceSlice middleRowGroup(SourceSlice block) {
-        List<SourceSlice> all =
-                new FactPlan(
-                                ALL_TIMES,
-                                List.of(block),
-                                Coverage.Complete.ALL,
-                                JoinStrategy.Simple.NONE)
-                        .rowGroups(ALL_TIMES, false);
-        return all.isEmpty() ? block : all.get(all.size() / 2);
     }
 }

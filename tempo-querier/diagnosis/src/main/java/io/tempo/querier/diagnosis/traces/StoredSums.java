@@ -36,8 +36,6 @@ import java.util.function.Consumer;
  * can serve any range. A split trace counts once in each of its blocks. Not thread-safe.
  */
 final class StoredSums {
-    private static final ReadWindow ALL_TIMES = ReadWindow.of(0, CountSpec.MAX_SECOND);
-
     private final DiagnosisSession session;
     private final FactJobs jobs;
 
@@ -127,7 +125,7 @@ final class StoredSums {
                 };
         List<SourceSlice> rest = readDayFiles(query, time, add);
         CountRoutes ofBlocks =
-                new CountRoutes(SelectedTraces.ofAll(ALL_TIMES, KeyBloomFilter.NONE), stepSeconds);
+                new CountRoutes(SelectedTraces.ofAll(ReadWindow.ALL_TIMES, KeyBloomFilter.NONE), stepSeconds);
         List<SourceSlice> stored = rest.stream().filter(one -> one.stored().isPresent()).toList();
         if (stored.size() > ReadBudget.MAX_UNSUMMED_BLOCKS) {
             jobs.sumRoutes(ofBlocks, stored, routes.maxCells(), sum -> add.accept(query.cut(sum)));

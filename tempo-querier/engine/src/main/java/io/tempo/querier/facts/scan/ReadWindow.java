@@ -23,6 +23,9 @@ public record ReadWindow(
         double share,
         boolean onlyErrors,
         boolean skipsSuccesses) {
+    /** All traces of any time. */
+    public static final ReadWindow ALL_TIMES = of(0, CountSpec.MAX_SECOND);
+
     /** Returns all traces of a time range, without their spans in blocks outside of it. */
     public static ReadWindow of(long startSecond, long endSecond) {
         return new ReadWindow(startSecond, endSecond, 0, 1, false, false);
