@@ -27,6 +27,7 @@ import io.tempo.core.storage.VersionedObject;
 import io.tempo.core.storage.bucket.Bucket;
 import io.tempo.core.storage.bucket.BucketException;
 import io.tempo.core.storage.bucket.Payload;
+import io.tempo.core.storage.bucket.ReadProgress;
 
 import java.util.ArrayList;
 import java.util.Base64;
@@ -45,9 +46,11 @@ final class AzureBucket implements Bucket {
             new DownloadRetryOptions().setMaxRetryRequests(0);
 
     private final BlobContainerClient container;
+    private final ReplaceablePool pool;
 
-    AzureBucket(BlobContainerClient container) {
+    AzureBucket(BlobContainerClient container, ReplaceablePool pool) {
         this.container = container;
+        this.pool = pool;
     }
 
     private BlockBlobClient blob(String name) {
@@ -79,10 +82,14 @@ final class AzureBucket implements Bucket {
     }
 
     private VersionedObject download(String name, BlobRange range) {
+        Context context =
+                ReadProgress.current()
+                        .map(progress -> new Context(AzureConnection.PROGRESS, progress))
+                        .orElse(Context.NONE);
         BlobDownloadContentResponse response =
                 blob(name)
                         .downloadContentWithResponse(
-                                NO_RETRIES, null, range, false, READ_LIMIT, Context.NONE);
+                                NO_RETRIES, null, range, false, READ_LIMIT, context);
         return new VersionedObject(
                 response.getValue().toBytes(),
                 unquoted(response.getDeserializedHeaders().getETag()));
@@ -178,6 +185,11 @@ final class AzureBucket implements Bucket {
         // A blob with snapshots can be deleted only with them.
         DeleteSnapshotsOptionType snapshots = DeleteSnapshotsOptionType.INCLUDE;
         send(() -> blob(name).deleteWithResponse(snapshots, null, null, Context.NONE));
+    }
+
+    @Override
+    public void reconnect() {
+        pool.replace();
     }
 
     @Override

@@ -19,6 +19,7 @@ import com.azure.storage.common.policy.RequestRetryOptions;
 
 import io.tempo.core.config.AzureConfig;
 import io.tempo.core.proxy.HttpProxies;
+import io.tempo.core.storage.bucket.ReadProgress;
 import io.tempo.core.storage.bucket.RequestMetrics;
 
 import reactor.core.publisher.Mono;
@@ -33,6 +34,9 @@ import java.util.regex.Pattern;
 
 /** Makes a client of a container. It does not retry: {@link AzureObjectStore} does. */
 final class AzureConnection {
+
+    /** The key of a download's {@link ReadProgress} in its context. */
+    static final String PROGRESS = "io.tempo.progress";
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
@@ -55,7 +59,11 @@ final class AzureConnection {
     /**
      * @param silence how long the server may send nothing
      */
-    static HttpClient http(HttpProxies proxies, Duration silence) {
+    static ReplaceablePool http(HttpProxies proxies, Duration silence) {
+        return new ReplaceablePool(() -> newClient(proxies, silence));
+    }
+
+    private static HttpClient newClient(HttpProxies proxies, Duration silence) {
         return new JdkHttpClientBuilder(proxies.newClient())
                 .executor(Executors.newVirtualThreadPerTaskExecutor())
                 .connectionTimeout(CONNECT_TIMEOUT)
@@ -219,6 +227,7 @@ final class AzureConnection {
         private void record(HttpPipelineCallContext context, HttpResponse response, long began) {
             String method = context.getHttpRequest().getHttpMethod().name();
             metrics.answered(method, response.getStatusCode(), began);
+            context.getData(PROGRESS).ifPresent(read -> ((ReadProgress) read).continuesUnobserved());
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.tempo.core.storage.azure;
 
-import com.azure.core.http.HttpClient;
 import com.azure.core.http.HttpHeaderName;
 import com.azure.core.util.Context;
 import com.azure.storage.blob.BlobContainerClient;
@@ -55,13 +54,14 @@ public final class AzureObjectStore extends BucketStore {
             AzureConfig config,
             MeterRegistry registry,
             Map<String, String> environment,
-            HttpClient http,
+            ReplaceablePool http,
             BackoffConfig backoff)
             throws IOException {
         BucketSettings settings = settings(key, config, backoff);
         RequestMetrics metrics = new RequestMetrics(registry);
         BlobContainerClient client = AzureConnection.open(key, config, environment, http, metrics);
-        AzureObjectStore store = new AzureObjectStore(new AzureBucket(client), settings, metrics);
+        AzureObjectStore store =
+                new AzureObjectStore(new AzureBucket(client, http), settings, metrics);
         store.checkAccessOrClose();
         if (hasHierarchicalNamespace(client)) {
             LOG.warn(
@@ -102,7 +102,7 @@ public final class AzureObjectStore extends BucketStore {
                 new RequestMetrics(new SimpleMeterRegistry()));
     }
 
-    private static HttpClient http() {
+    private static ReplaceablePool http() {
         return AzureConnection.http(HttpProxies.ofEnvironment(System.getenv()), Bucket.SILENCE);
     }
 

@@ -18,6 +18,9 @@ public interface Bucket extends AutoCloseable {
     /** How long a server may send nothing before a request fails. */
     Duration SILENCE = Duration.ofSeconds(30);
 
+    /** How long a read may receive nothing before it is also sent on a new connection. */
+    Duration STALL = Duration.ofSeconds(5);
+
     /** Time limit of a read. No retry begins after it. */
     Duration READ_LIMIT = Duration.ofMinutes(2);
 
@@ -136,6 +139,9 @@ public interface Bucket extends AutoCloseable {
     default boolean deleteCurrentVersion(String name) throws BucketException {
         return false;
     }
+
+    /** Makes later requests use new connections instead of pooled ones. Running requests go on. */
+    void reconnect();
 
     @Override
     void close();

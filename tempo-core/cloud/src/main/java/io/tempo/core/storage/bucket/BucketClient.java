@@ -1,5 +1,6 @@
 package io.tempo.core.storage.bucket;
 
+import io.micrometer.core.instrument.Counter;
 import io.tempo.core.storage.ForbiddenObjectException;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.PreconditionFailedException;
@@ -17,7 +18,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * Sends requests to a bucket: adds the prefix to keys, retries transient failures with jittered
  * back-off, and turns the others into the exceptions of an object store. Thread-safe.
  */
-final class BucketClient {
+final class BucketClient implements AutoCloseable {
 
     /** A request that returns a result; {@code name} is the key with its prefix. */
     @FunctionalInterface
@@ -46,11 +47,25 @@ final class BucketClient {
 
     private final Bucket bucket;
     private final BucketSettings settings;
-    private final OutageWatch outage = new OutageWatch(System.nanoTime());
+    private final OutageWatch outage;
+    private final BucketProbe probe;
+    private final WatchedReads reads;
+    private final Counter failures;
 
-    BucketClient(Bucket bucket, BucketSettings settings) {
+    /**
+     * Sends no request yet.
+     *
+     * @param bucket closed with this
+     * @param stall {@link Bucket#STALL}, except in tests
+     */
+    BucketClient(Bucket bucket, BucketSettings settings, RequestMetrics metrics, Duration stall) {
         this.bucket = bucket;
         this.settings = settings;
+        this.outage =
+                new OutageWatch(bucket.url() + " at " + bucket.endpoint(), stall, System.nanoTime());
+        this.probe = new BucketProbe(bucket, settings.prefix(), outage, stall);
+        this.reads = new WatchedReads(outage, probe, stall, metrics.hedged());
+        this.failures = metrics.failures();
     }
 
     /** The name of a key in the bucket. */
@@ -63,12 +78,15 @@ final class BucketClient {
         return name.substring(settings.prefix().length());
     }
 
+    /** Sends a request that changes nothing, and so may run twice at a time. */
     <T> T read(String verb, String key, Request<T> request) throws IOException {
-        Optional<BucketException> refusal = outage.refusal(System.nanoTime());
+        Optional<BucketException> refusal = outage.refusal();
         if (refusal.isPresent()) {
+            failures.increment();
+            probe.repeatWhileSilent();
             throw failure(verb, key, refusal.get(), 0);
         }
-        return send(verb, key, outage.isOn() ? Duration.ZERO : Bucket.READ_LIMIT, request);
+        return send(verb, key, outage.isOn() ? Duration.ZERO : Bucket.READ_LIMIT, request, true);
     }
 
     void write(String verb, String key, Write write) throws IOException {
@@ -114,10 +132,20 @@ final class BucketClient {
      * @param limit after which no further attempt begins
      */
     <T> T send(String verb, String key, Duration limit, Request<T> request) throws IOException {
+        return send(verb, key, limit, request, false);
+    }
+
+    private <T> T send(String verb, String key, Duration limit, Request<T> request, boolean isRead)
+            throws IOException {
         long began = System.nanoTime();
         for (int attempt = 1; ; attempt++) {
             long sent = System.nanoTime();
             try {
+                if (isRead) {
+                    T answer = reads.send(began, () -> request.send(bucket, name(key)));
+                    outage.answered(sent, System.nanoTime());
+                    return answer;
+                }
                 T answer = request.send(bucket, name(key));
                 outage.answered(System.nanoTime());
                 return answer;
@@ -133,11 +161,15 @@ final class BucketClient {
                     pause += longest / 2;
                     attempts = Math.max(attempts, THROTTLED_ATTEMPTS);
                 }
+                boolean isRefused = isRead && e.kind().isRetried() && outage.refusal().isPresent();
                 if (!e.kind().isRetried()
+                        || isRefused
                         || attempt >= attempts
                         || System.nanoTime() - began + pause >= limit.toNanos()) {
                     if (e.kind() == Kind.TRANSIENT) {
+                        failures.increment();
                         outage.gaveUp(e, began, sent, System.nanoTime());
+                        probe.repeatWhileSilent();
                     } else {
                         outage.answered(System.nanoTime());
                     }
@@ -179,5 +211,11 @@ final class BucketClient {
     /** The beginning of an error message, which names the object and the server. */
     String cannot(String verb, String key) {
         return "cannot %s %s%s at %s".formatted(verb, bucket.url(), name(key), bucket.endpoint());
+    }
+
+    @Override
+    public void close() {
+        probe.close();
+        bucket.close();
     }
 }

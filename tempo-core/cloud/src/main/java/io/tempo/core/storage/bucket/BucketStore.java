@@ -56,7 +56,7 @@ public abstract class BucketStore implements ObjectStore {
     protected BucketStore(Bucket bucket, BucketSettings settings, RequestMetrics metrics) {
         this.bucket = bucket;
         this.settings = settings;
-        this.client = new BucketClient(bucket, settings);
+        this.client = new BucketClient(bucket, settings, metrics, Bucket.STALL);
         this.listing = new BucketListing(client, settings.listConcurrency());
         this.hedged = new HedgedReads(settings.hedgeAt(), settings.hedgeUpTo(), metrics.hedged());
     }
@@ -240,7 +240,8 @@ public abstract class BucketStore implements ObjectStore {
         try {
             // Each attempt of the one write may have left a version.
             for (int version = 0; version <= settings.attempts(); version++) {
-                if (!client.read("delete", key, BucketStore::deleteVersionIfPermitted)) {
+                if (!client.send(
+                        "delete", key, Bucket.READ_LIMIT, BucketStore::deleteVersionIfPermitted)) {
                     break;
                 }
             }
@@ -298,6 +299,6 @@ public abstract class BucketStore implements ObjectStore {
 
     @Override
     public final void close() {
-        bucket.close();
+        client.close();
     }
 }

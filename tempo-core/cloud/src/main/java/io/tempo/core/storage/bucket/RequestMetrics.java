@@ -34,6 +34,11 @@ public final class RequestMetrics {
         return registry.counter("tempodb_backend_hedged_roundtrips");
     }
 
+    /** Requests that were given up, or not sent, because the bucket is unreachable or busy. */
+    Counter failures() {
+        return registry.counter("tempodb_backend_request_failures");
+    }
+
     /**
      * Records an HTTP request whose response headers have just arrived; each retry is one.
      *

@@ -3,6 +3,7 @@ package io.tempo.core.storage.bucket;
 import io.tempo.core.storage.bucket.BucketException.Kind;
 
 import java.io.EOFException;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 
@@ -19,13 +20,15 @@ public final class ResponseBody {
      * @param announced its {@code Content-Length}; null if it has none
      * @throws BucketException that is transient if the body is cut short
      */
-    public static byte[] read(InputStream in, Long announced) throws BucketException {
+    public static byte[] read(InputStream body, Long announced) throws BucketException {
         if (announced != null && announced > MAX_ARRAY) {
             throw new BucketException(
                     Kind.OTHER,
                     "%,d bytes are too many to read at once".formatted(announced),
                     null);
         }
+        InputStream in =
+                ReadProgress.current().<InputStream>map(p -> new Reporting(body, p)).orElse(body);
         try {
             if (announced == null) {
                 return in.readAllBytes();
@@ -39,6 +42,22 @@ public final class ResponseBody {
         } catch (IOException e) {
             throw new BucketException(
                     Kind.TRANSIENT, "the response was cut short: " + e.getMessage(), e);
+        }
+    }
+
+    private static final class Reporting extends FilterInputStream {
+        private final ReadProgress progress;
+
+        Reporting(InputStream in, ReadProgress progress) {
+            super(in);
+            this.progress = progress;
+        }
+
+        @Override
+        public int read(byte[] bytes, int offset, int length) throws IOException {
+            int count = in.read(bytes, offset, length);
+            progress.advanced();
+            return count;
         }
     }
 }

@@ -3,6 +3,7 @@ package io.tempo.core.storage.gcs;
 import static io.tempo.core.storage.gcs.GcsFailures.send;
 
 import com.google.api.client.http.HttpResponse;
+import com.google.api.client.http.apache.v2.ApacheHttpTransport;
 import com.google.api.services.storage.Storage;
 import com.google.api.services.storage.model.Objects;
 import com.google.api.services.storage.model.StorageObject;
@@ -25,6 +26,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /** The requests that are made of one GCS bucket. The version of an object is its generation. */
 final class GcsBucket implements Bucket {
@@ -213,6 +215,15 @@ final class GcsBucket implements Bucket {
         long generation = Long.parseLong(head(name).version());
         send(() -> client.objects().delete(bucket, name).setGeneration(generation).execute());
         return true;
+    }
+
+    @Override
+    @SuppressWarnings("deprecation") // The transport gives no other access to its pool.
+    public void reconnect() {
+        ((ApacheHttpTransport) client.getRequestFactory().getTransport())
+                .getHttpClient()
+                .getConnectionManager()
+                .closeIdleConnections(0, TimeUnit.MILLISECONDS);
     }
 
     @Override

@@ -61,6 +61,7 @@ final class S3Bucket implements Bucket {
     }
 
     private final S3Client client;
+    private final ReplaceablePool pool;
     private final String bucket;
     private final String endpoint;
     private final WriteChecksums checksums = new WriteChecksums();
@@ -76,9 +77,16 @@ final class S3Bucket implements Bucket {
 
     /**
      * @param client closed with this
+     * @param pool the client's connections; closed with this
      */
-    S3Bucket(S3Client client, String bucket, String endpoint, RequestHeaders headers) {
+    S3Bucket(
+            S3Client client,
+            ReplaceablePool pool,
+            String bucket,
+            String endpoint,
+            RequestHeaders headers) {
         this.client = client;
+        this.pool = pool;
         this.bucket = bucket;
         this.endpoint = endpoint;
         this.asking = options(READ_LIMIT, Map.of());
@@ -348,8 +356,14 @@ final class S3Bucket implements Bucket {
     }
 
     @Override
+    public void reconnect() {
+        pool.replace();
+    }
+
+    @Override
     public void close() {
         client.close();
+        pool.close();
     }
 
     /** A multipart upload. */

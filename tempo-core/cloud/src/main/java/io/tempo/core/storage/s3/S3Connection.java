@@ -72,6 +72,7 @@ final class S3Connection {
     private S3Connection() {}
 
     /**
+     * @param http closed if this fails
      * @param regions listens to refusals
      * @throws IOException if something in the configuration is not as it should be
      */
@@ -81,16 +82,14 @@ final class S3Connection {
             S3Endpoint endpoint,
             RequestMetrics metrics,
             S3Regions regions,
-            S3ObjectStore.Tuning tuning)
+            SdkHttpClient http)
             throws IOException {
-        AwsCredentialsProvider credentials = credentials(key, config);
-        SdkHttpClient http = http(key, config, tuning);
         try {
             Optional<String> region = endpoint.region().or(S3Connection::regionOfEnvironment);
             S3ClientBuilder builder =
                     S3Client.builder()
                             .httpClient(http)
-                            .credentialsProvider(credentials)
+                            .credentialsProvider(credentials(key, config))
                             .region(region.map(Region::of).orElse(Region.US_EAST_1))
                             .crossRegionAccessEnabled(
                                     region.isEmpty() && endpoint.override().isEmpty())
@@ -113,13 +112,14 @@ final class S3Connection {
                 builder.dualstackEnabled(config.enableDualStack());
             }
             return builder.build();
-        } catch (RuntimeException e) {
+        } catch (IOException | RuntimeException e) {
             http.close();
             throw e;
         }
     }
 
-    private static SdkHttpClient http(String key, S3Config config, S3ObjectStore.Tuning tuning)
+    /** Sends no request. The caller closes the result; the SDK does not. */
+    static ReplaceablePool http(String key, S3Config config, S3ObjectStore.Tuning tuning)
             throws IOException {
         Apache5HttpClient.Builder builder =
                 Apache5HttpClient.builder()
@@ -138,7 +138,7 @@ final class S3Connection {
                 builder.tlsSocketStrategy(strategy(tls));
             }
         }
-        return new ProxyHeaders(builder.build(), proxies);
+        return new ReplaceablePool(() -> new ProxyHeaders(builder.build(), proxies));
     }
 
     /** The SDK itself reads only {@code HTTP_PROXY}, and no ranges in {@code NO_PROXY}. */

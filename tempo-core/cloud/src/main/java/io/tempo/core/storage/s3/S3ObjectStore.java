@@ -82,7 +82,9 @@ public final class S3ObjectStore extends BucketStore {
         Tuning tuning = Tuning.of(config);
         settings(key, config, tuning);
         RequestMetrics metrics = new RequestMetrics(new SimpleMeterRegistry());
-        S3Connection.open(key, config, endpoint, metrics, new S3Regions(), tuning).close();
+        try (ReplaceablePool http = S3Connection.http(key, config, tuning)) {
+            S3Connection.open(key, config, endpoint, metrics, new S3Regions(), http).close();
+        }
     }
 
     /**
@@ -101,8 +103,9 @@ public final class S3ObjectStore extends BucketStore {
         RequestHeaders headers = new RequestHeaders(key, config);
         BucketSettings settings = settings(key, config, tuning);
         S3Regions regions = new S3Regions();
-        S3Client client = S3Connection.open(key, config, endpoint, metrics, regions, tuning);
-        S3Bucket bucket = new S3Bucket(client, config.bucket(), endpoint.shown(), headers);
+        ReplaceablePool http = S3Connection.http(key, config, tuning);
+        S3Client client = S3Connection.open(key, config, endpoint, metrics, regions, http);
+        S3Bucket bucket = new S3Bucket(client, http, config.bucket(), endpoint.shown(), headers);
         S3ObjectStore store = new S3ObjectStore(bucket, settings, metrics);
         Optional<String> region;
         try {

@@ -53,7 +53,7 @@ class AzureConnectionTest {
                         ConfigLoader.loadYaml("test.yaml", yaml).config().storage().trace().azure(),
                         new SimpleMeterRegistry(),
                         environment,
-                        this::answer,
+                        new ReplaceablePool(() -> this::answer),
                         new BackoffConfig(Duration.ZERO, Duration.ZERO))
                 .close();
     }

@@ -2,6 +2,7 @@ package io.tempo.core.storage.bucket;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.bucket.Bucket.Listing;
@@ -42,13 +43,19 @@ class BucketListingProperties {
                         Proxy.newProxyInstance(
                                 Bucket.class.getClassLoader(),
                                 new Class<?>[] {Bucket.class},
-                                (_, _, args) -> page(names, (Listing) args[0], inclusive, random));
+                                (_, _, args) ->
+                                        args == null
+                                                ? null
+                                                : page(names, (Listing) args[0], inclusive, random));
         BackoffConfig backoff = new BackoffConfig(Duration.ZERO, Duration.ZERO);
         BucketSettings settings =
                 new BucketSettings(
                         "", 1, backoff, Duration.ZERO, 0, concurrency, PartSizes.of(0), 1, 0);
 
-        BucketListing listing = new BucketListing(new BucketClient(bucket, settings), concurrency);
+        RequestMetrics metrics = new RequestMetrics(new SimpleMeterRegistry());
+        BucketListing listing =
+                new BucketListing(
+                        new BucketClient(bucket, settings, metrics, Bucket.STALL), concurrency);
         List<String> expected = names.stream().filter(n -> !n.endsWith("/")).toList();
 
         assertThat(listing.objects("t/")).extracting(ObjectInfo::key).isEqualTo(expected);

@@ -9,7 +9,7 @@ class OutageWatchTest {
 
     private final BucketException reason =
             new BucketException(BucketException.Kind.TRANSIENT, "timed out", null);
-    private final OutageWatch outage = new OutageWatch(0);
+    private final OutageWatch outage = new OutageWatch("s3://traces/", Bucket.STALL, 0);
 
     @Test
     void oneFailingObjectIsNoOutage() {
@@ -20,10 +20,36 @@ class OutageWatchTest {
     }
 
     @Test
-    void readsPauseAfterATimeOut() {
+    void readsAreRefusedFromATimeoutUntilTheNextResponse() {
         outage.gaveUp(reason, 0, 0, 30 * SECOND);
+        assertThat(outage.refusal()).contains(reason);
 
-        assertThat(outage.refusal(59 * SECOND)).contains(reason);
-        assertThat(outage.refusal(60 * SECOND)).isEmpty();
+        outage.answered(31 * SECOND);
+        assertThat(outage.refusal()).isEmpty();
+    }
+
+    @Test
+    void aBucketIsSilentAfterFifteenSecondsWithoutAnyResponse() {
+        outage.answered(2 * SECOND);
+        outage.waiting(SECOND, 16 * SECOND);
+        assertThat(outage.refusal()).isEmpty();
+
+        outage.waiting(SECOND, 17 * SECOND);
+        assertThat(outage.refusal().orElseThrow()).hasMessage("no response for 15 s");
+    }
+
+    @Test
+    void anIdleTimeBeforeAReadIsNoSilence() {
+        outage.waiting(3600 * SECOND, 3610 * SECOND);
+
+        assertThat(outage.refusal()).isEmpty();
+    }
+
+    @Test
+    void aBucketThatTookTwentySecondsMayDoSoAgain() {
+        outage.answered(0, 20 * SECOND);
+        outage.waiting(20 * SECOND, 45 * SECOND);
+
+        assertThat(outage.refusal()).isEmpty();
     }
 }

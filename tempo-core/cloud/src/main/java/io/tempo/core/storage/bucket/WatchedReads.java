@@ -1,0 +1,124 @@
+package io.tempo.core.storage.bucket;
+
+import io.micrometer.core.instrument.Counter;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Keeps a dead connection or a silent bucket from holding a read for {@link Bucket#SILENCE}, which
+ * is as long as a query may take.
+ *
+ * <p>A read that stalls is sent again on a new connection. The first keeps running, since the
+ * bucket may only be slow. Both are abandoned once the {@link OutageWatch} finds the bucket silent.
+ * Each request runs on a virtual thread, whose socket an interrupt closes. Thread-safe.
+ */
+final class WatchedReads {
+
+    /** One request, which may be sent twice at a time. */
+    @FunctionalInterface
+    interface Read<T> {
+        T send() throws BucketException;
+    }
+
+    private record Outcome<T>(T value, Throwable failure) {
+
+        boolean isTransient() {
+            return failure instanceof BucketException e && e.kind().isRetried();
+        }
+
+        T get() throws BucketException {
+            return switch (failure) {
+                case null -> value;
+                case BucketException e -> throw e;
+                case Error e -> throw e;
+                default -> throw (RuntimeException) failure;
+            };
+        }
+    }
+
+    private final OutageWatch outage;
+    private final BucketProbe probe;
+    private final long stallNanos;
+    private final Counter repeated;
+
+    WatchedReads(OutageWatch outage, BucketProbe probe, Duration stall, Counter repeated) {
+        this.outage = outage;
+        this.probe = probe;
+        this.stallNanos = stall.toNanos();
+        this.repeated = repeated;
+    }
+
+    /**
+     * Makes one attempt.
+     *
+     * @param began {@link System#nanoTime} before the read's first attempt
+     * @throws BucketException also if this thread is interrupted, whose flag then stays set
+     */
+    <T> T send(long began, Read<T> read) throws BucketException {
+        ReadProgress progress = new ReadProgress(outage, System.nanoTime());
+        BlockingQueue<Outcome<T>> outcomes = new LinkedBlockingQueue<>();
+        List<Thread> requests = new ArrayList<>(2);
+        try {
+            requests.add(start(read, progress, outcomes));
+            for (int failed = 0; ; ) {
+                long polled = System.nanoTime();
+                Outcome<T> outcome = outcomes.poll(stallNanos / 10, TimeUnit.NANOSECONDS);
+                if (outcome != null) {
+                    if (!outcome.isTransient() || ++failed == requests.size()) {
+                        return outcome.get();
+                    }
+                } else if (System.nanoTime() - polled > stallNanos) {
+                    outage.resumed(System.nanoTime());
+                } else if (isStalled(began, progress) && requests.size() == 1) {
+                    repeated.increment();
+                    requests.add(start(read, progress, outcomes));
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new BucketException(BucketException.Kind.OTHER, "interrupted", e);
+        } finally {
+            requests.forEach(Thread::interrupt);
+        }
+    }
+
+    /**
+     * Checks on a read that is still waiting.
+     *
+     * @throws BucketException if the bucket is silent
+     */
+    private boolean isStalled(long began, ReadProgress progress) throws BucketException {
+        long now = System.nanoTime();
+        long stalled = progress.stalledNanos(now);
+        // Connect timeouts can end each attempt before it has stalled.
+        boolean isQuiet = stalled > 0 && outage.silenceNanos(began, now) >= stallNanos;
+        if (isQuiet || stalled >= stallNanos) {
+            probe.sendIfDue();
+            outage.waiting(began, now);
+        }
+        Optional<BucketException> refusal = outage.refusal();
+        if (refusal.isPresent()) {
+            throw refusal.get();
+        }
+        return stalled >= stallNanos;
+    }
+
+    private static <T> Thread start(
+            Read<T> read, ReadProgress progress, BlockingQueue<Outcome<T>> outcomes) {
+        Runnable request =
+                () -> {
+                    try {
+                        outcomes.add(new Outcome<>(read.send(), null));
+                    } catch (BucketException | RuntimeException | Error e) {
+                        outcomes.add(new Outcome<>(null, e));
+                    }
+                };
+        return Thread.ofVirtual().name("bucket-read").start(() -> progress.track(request));
+    }
+}
