@@ -85,7 +85,7 @@ public final class ThreadInterceptors {
 
     @Intercepts(
             value = "java.util.concurrent.CompletableFuture",
-            in = {"io.tempo.distributor.KafkaBacklog", ROUTER})
+            in = {"io.tempo.distributor.KafkaBacklog", "io.tempo.core.index.CatalogCache", ROUTER})
     public static <T> CompletableFuture<T> supplyAsync(Supplier<T> work, Executor threads) {
         return CompletableFuture.supplyAsync(work, Runnable::run);
     }

@@ -71,7 +71,6 @@ public final class IndexStore {
     private static final Logger log = LoggerFactory.getLogger(IndexStore.class);
     private static final String CATALOG = "catalog";
     private static final String DAY_SUFFIX = ".idx";
-    private static final Duration CATALOG_LIFETIME = Duration.ofSeconds(15);
     private static final int CONCURRENT_READS = 16;
 
     /** A smaller block is scanned about as fast as its index is read. */
@@ -98,15 +97,9 @@ public final class IndexStore {
     private final BlockStore blocks;
     private final ObjectStore objects;
     private final IndexCache cache;
+    private final CatalogCache catalogs;
     private final List<IndexPart> parts;
     private final RateLimitedLogger warnings = new RateLimitedLogger(IndexStore.class);
-
-    private record ReadCatalog(IndexCatalog catalog, long readNanos) implements Cacheable {
-        @Override
-        public long memoryBytes() {
-            return catalog.memoryBytes();
-        }
-    }
 
     private record Probe(Optional<IndexEntry> found) implements Cacheable {
         @Override
@@ -129,6 +122,7 @@ public final class IndexStore {
         this.parts = parts;
         this.objects = blocks.objects();
         this.cache = new IndexCache(cacheBytes);
+        this.catalogs = new CatalogCache(objects, cache, System::nanoTime);
     }
 
     /**
@@ -501,53 +495,34 @@ public final class IndexStore {
         } else {
             objects.put(key, catalog.encode());
         }
-        cache.forget(key, CATALOG);
+        catalogs.invalidate(key);
     }
 
     /**
-     * The published catalog of a tenant, at most 15 seconds old; empty if there is none or it
-     * cannot be read.
+     * The published catalog of a tenant; empty if there is none. It is at most 15 seconds old,
+     * unless the store hangs or fails. Only a call without a previous catalog waits for as long as
+     * the store takes.
      */
     public IndexCatalog catalog(TenantId tenant) {
-        String key = folder(tenant.value()) + CATALOG;
-        ReadCatalog before = cache.find(key, CATALOG, ReadCatalog.class);
-        if (before != null) {
-            if (System.nanoTime() - before.readNanos < CATALOG_LIFETIME.toNanos()) {
-                return before.catalog;
-            }
-            cache.forget(key, CATALOG);
-        }
-        try {
-            return cache.get(key, CATALOG, ReadCatalog.class, () -> read(tenant, key)).catalog;
-        } catch (IOException e) {
-            log.debug("reading {} failed: {}", key, e.getMessage());
-            return IndexCatalog.EMPTY;
-        }
+        return catalogs.get(tenant.value(), folder(tenant.value()) + CATALOG, true);
     }
 
-    private ReadCatalog read(TenantId tenant, String key) throws IOException {
-        IndexCatalog catalog = IndexCatalog.EMPTY;
-        try {
-            catalog = IndexCatalog.decode(tenant.value(), objects.get(key));
-        } catch (NoSuchObjectException e) {
-            log.debug("tenant {} has no index files", tenant);
-        } catch (IOException e) {
-            if (Thread.currentThread().isInterrupted()) {
-                throw e;
-            }
-            warnings.warn(
-                    CATALOG, "reading {} failed, queries scan the blocks: {}", key, e.getMessage());
-        }
-        return new ReadCatalog(catalog, System.nanoTime());
+    /** As {@link #catalog}, but does without a catalog instead of waiting for a hanging store. */
+    public IndexCatalog catalogIfPrompt(TenantId tenant) {
+        return catalogs.get(tenant.value(), folder(tenant.value()) + CATALOG, false);
     }
 
-    /** Drops what is cached of files that were made from other blocks than these. */
+    /**
+     * Drops what is cached of files that were made from other blocks than these. Catalogs stay, since
+     * they hold no values of spans.
+     */
     public void retainCached(BiPredicate<TenantId, UUID> live) {
         cache.retain(
                 file -> {
                     TenantId tenant = new IndexEntry(file.key(), 0, List.of()).tenant();
                     return file.members().stream().allMatch(m -> live.test(tenant, m.block()));
-                });
+                },
+                key -> key.endsWith('/' + CATALOG));
     }
 
     // ---- reading ----

@@ -37,6 +37,11 @@ public final class IndexCache {
         return type.cast(reads.find(new Key(object, item)));
     }
 
+    /** Sets or replaces an item of an object. */
+    public void put(String object, Object item, Cacheable value) {
+        reads.put(new Key(object, item), value);
+    }
+
     public void forget(String object, Object item) {
         reads.forget(new Key(object, item));
     }
@@ -48,13 +53,17 @@ public final class IndexCache {
         }
     }
 
-    /** Drops all but the items of some files; pages stay only with their file's head. */
-    public void retain(Predicate<IndexFile> wanted) {
+    /**
+     * Drops all but the items of some files; pages stay only with their file's head.
+     *
+     * @param others the keys of further objects whose items stay
+     */
+    public void retain(Predicate<IndexFile> wanted, Predicate<String> others) {
         Set<String> kept = new HashSet<>();
         reads.values()
                 .filter(value -> value instanceof IndexFile file && wanted.test(file))
                 .forEach(file -> kept.add(((IndexFile) file).key()));
-        reads.forget(key -> !kept.contains(key.object));
+        reads.forget(key -> !kept.contains(key.object) && !others.test(key.object));
     }
 
     /** Sets the limit in bytes, and evicts what exceeds it. */

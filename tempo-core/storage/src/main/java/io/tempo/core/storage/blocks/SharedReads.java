@@ -92,6 +92,13 @@ public final class SharedReads<K, V> {
         }
     }
 
+    /** Keeps a value in place of the key's previous one, which is found until then. */
+    public void put(K key, V value) {
+        Read known = new Read(key, () -> value);
+        known.run();
+        reads.put(key, known);
+    }
+
     /** What is kept under a key; null if nothing is, or it is still being read. */
     public V find(K key) {
         Read shared = reads.policy().getIfPresentQuietly(key);

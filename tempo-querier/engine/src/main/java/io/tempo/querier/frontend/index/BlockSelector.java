@@ -52,6 +52,9 @@ public final class BlockSelector {
     /** Each has a cache of its own, which is outside the memory pool. */
     private static final int LOCAL_INDEXES_AT_A_TIME = 32;
 
+    /** Up to this many blocks are better scanned than waited for while the catalog's read hangs. */
+    private static final int BLOCKS_WITHOUT_CATALOG = 100;
+
     private static final String SOURCE = "indexes";
 
     private final IndexStore indexes;
@@ -233,13 +236,19 @@ public final class BlockSelector {
         return PlannedJob.ofAnyTime(new Job.Index(tenant, task, blocks), SOURCE);
     }
 
+    private IndexCatalog catalog(TenantId tenant, List<BlockMeta> blocks) {
+        // The catalog grows with the history, and recent blocks have come with their index.
+        if (blocks.stream().allMatch(IndexStore::isRecent)) {
+            return IndexCatalog.EMPTY;
+        }
+        return blocks.size() <= BLOCKS_WITHOUT_CATALOG
+                ? indexes.catalogIfPrompt(tenant)
+                : indexes.catalog(tenant);
+    }
+
     private List<FileBatches.Batch> batches(
             TenantId tenant, List<BlockMeta> blocks, BlockSelection selection) {
-        // The catalog grows with the history, and recent blocks have come with their index.
-        IndexCatalog catalog =
-                blocks.stream().allMatch(IndexStore::isRecent)
-                        ? IndexCatalog.EMPTY
-                        : indexes.catalog(tenant);
+        IndexCatalog catalog = catalog(tenant, blocks);
         FileBatches batches = new FileBatches(jobs.preferredQueriers());
         // By identity, since the hash of an entry takes all its blocks.
         IdentityHashMap<IndexEntry, List<BlockMeta>> byDayFile = new IdentityHashMap<>();
