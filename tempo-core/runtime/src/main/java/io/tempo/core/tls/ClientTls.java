@@ -1,7 +1,6 @@
 package io.tempo.core.tls;
 
 import com.linecorp.armeria.client.ClientFactoryBuilder;
-import com.linecorp.armeria.common.TlsKeyPair;
 
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -12,18 +11,20 @@ import io.tempo.core.config.KafkaReceiverConfig;
 import io.tempo.core.config.RemoteWriteConfig;
 
 import java.io.IOException;
-import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
+import javax.net.ssl.X509KeyManager;
+import javax.net.ssl.X509TrustManager;
 
 /**
  * The TLS of a client, loaded and checked. Tempo, Prometheus and the Collector each have their own
  * keys for it. All factories take the key of the block, and throw an {@link IOException} that names
- * the key and the file that cannot be used. Immutable.
+ * the key and the file that cannot be used. The files are read again for each handshake, so renewed
+ * certificates need no restart. Thread-safe.
  *
  * @param identity the client's certificate and key
  * @param authorities to trust; empty for those that Java trusts
@@ -32,15 +33,15 @@ import javax.net.ssl.SSLParameters;
  * @param ciphers as Java names them; empty for the defaults
  */
 public record ClientTls(
-        Optional<TlsKeyPair> identity,
-        List<X509Certificate> authorities,
+        Optional<X509KeyManager> identity,
+        Optional<X509TrustManager> authorities,
         boolean skipVerify,
         String serverName,
         List<String> ciphers,
         List<String> protocols) {
 
     /** Java's authorities, and no certificate of the client. */
-    public static final ClientTls DEFAULT = trusting(List.of());
+    public static final ClientTls DEFAULT = trusting(Optional.empty());
 
     /** From Tempo's {@code tls_*} keys. */
     public static ClientTls of(String block, ClientTlsConfig tls) throws IOException {
@@ -75,24 +76,28 @@ public record ClientTls(
         if (hasCertificate != (tls.key().isSet() || !tls.keyFile().isEmpty())) {
             throw new IOException(block + ": a certificate and its key must both be set");
         }
-        TlsKeyPair identity = null;
-        if (hasCertificate) {
-            identity =
-                    PemSource.identity(
-                            PemSource.of(block, "cert", tls.cert(), "cert_file", tls.certFile()),
-                            PemSource.of(
-                                    block, "key", tls.key().value(), "key_file", tls.keyFile()));
-        }
+        Optional<X509KeyManager> identity =
+                hasCertificate
+                        ? Optional.of(new ClientIdentity(() -> identityOf(block, tls)))
+                        : Optional.empty();
+        RenewablePem.Source authorities =
+                () -> List.of(PemSource.of(block, "ca", tls.ca(), "ca_file", tls.caFile()));
         return new ClientTls(
-                Optional.ofNullable(identity),
+                identity,
                 tls.insecureSkipVerify() || (tls.ca().isEmpty() && tls.caFile().isEmpty())
-                        ? List.of()
-                        : PemSource.of(block, "ca", tls.ca(), "ca_file", tls.caFile())
-                                .certificates(),
+                        ? Optional.empty()
+                        : Optional.of(new ServerAuthorities(authorities)),
                 tls.insecureSkipVerify(),
                 tls.serverName(),
                 List.of(),
                 TlsCiphers.protocols(false));
+    }
+
+    private static List<PemSource> identityOf(String block, RemoteWriteConfig.Tls tls)
+            throws IOException {
+        return List.of(
+                PemSource.of(block, "cert", tls.cert(), "cert_file", tls.certFile()),
+                PemSource.of(block, "key", tls.key().value(), "key_file", tls.keyFile()));
     }
 
     /**
@@ -104,12 +109,12 @@ public record ClientTls(
         return trusting(authorities(key, file, /* skipVerify= */ false));
     }
 
-    private static ClientTls trusting(List<X509Certificate> authorities) {
+    private static ClientTls trusting(Optional<X509TrustManager> authorities) {
         return new ClientTls(
                 Optional.empty(), authorities, false, "", List.of(), TlsCiphers.protocols(false));
     }
 
-    private static Optional<TlsKeyPair> identity(
+    private static Optional<X509KeyManager> identity(
             String block, String certKey, String certFile, String keyKey, String keyFile)
             throws IOException {
         if (certFile.isEmpty() != keyFile.isEmpty()) {
@@ -117,31 +122,31 @@ public record ClientTls(
                     "%s: %s and %s must both be set, but only one is"
                             .formatted(block, certKey, keyKey));
         }
-        return certFile.isEmpty()
-                ? Optional.empty()
-                : Optional.of(
-                        PemSource.identity(
+        RenewablePem.Source files =
+                () ->
+                        List.of(
                                 PemSource.read(block + "." + certKey, certFile),
-                                PemSource.read(block + "." + keyKey, keyFile)));
+                                PemSource.read(block + "." + keyKey, keyFile));
+        return certFile.isEmpty() ? Optional.empty() : Optional.of(new ClientIdentity(files));
     }
 
-    private static List<X509Certificate> authorities(String key, String file, boolean skipVerify)
-            throws IOException {
-        return file.isEmpty() || skipVerify ? List.of() : PemSource.read(key, file).certificates();
+    private static Optional<X509TrustManager> authorities(
+            String key, String file, boolean skipVerify) throws IOException {
+        return file.isEmpty() || skipVerify
+                ? Optional.empty()
+                : Optional.of(new ServerAuthorities(() -> List.of(PemSource.read(key, file))));
     }
 
     /** Sets up Armeria's clients. */
     public void applyTo(ClientFactoryBuilder clients) {
-        identity.ifPresent(clients::tls);
         if (skipVerify) {
             clients.tlsNoVerify();
         }
         clients.tlsCustomizer(
                 context -> {
                     context.protocols(protocols);
-                    if (!authorities.isEmpty()) {
-                        context.trustManager(authorities);
-                    }
+                    identity.ifPresent(context::keyManager);
+                    authorities.ifPresent(context::trustManager);
                     if (!ciphers.isEmpty()) {
                         context.ciphers(ciphers);
                     }
@@ -151,11 +156,11 @@ public record ClientTls(
     /** The certificates, for clients that use Java's TLS; they also need {@link #parameters}. */
     public SSLContext context() throws SSLException {
         SslContextBuilder builder = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
-        identity.ifPresent(own -> builder.keyManager(own.privateKey(), own.certificateChain()));
+        identity.ifPresent(builder::keyManager);
         if (skipVerify) {
             builder.trustManager(InsecureTrustManagerFactory.INSTANCE);
-        } else if (!authorities.isEmpty()) {
-            builder.trustManager(authorities);
+        } else {
+            authorities.ifPresent(builder::trustManager);
         }
         return ((JdkSslContext) builder.build()).context();
     }

@@ -12,7 +12,9 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.util.List;
+import javax.net.ssl.X509KeyManager;
 
 class ClientTlsTest {
 
@@ -79,8 +81,38 @@ class ClientTlsTest {
                                 + Files.readString(own.key())
                                 + Files.readString(own.certificate()));
         ClientTls tls = ClientTls.of("x", files(both, both, both, false));
-        assertThat(tls.identity().orElseThrow().certificateChain())
-                .hasSize(1)
-                .isEqualTo(tls.authorities());
+        assertThat(chainOf(tls)).hasSize(1).isEqualTo(authoritiesOf(tls));
+    }
+
+    @Test
+    void renewedFilesAreUsedOnceTheCertificateAndItsKeyMatch() throws IOException {
+        TestCertificates.Pair own = TestCertificates.make(folder, "own", "dns:own.test");
+        TestCertificates.Pair renewed = TestCertificates.make(folder, "renewed", "dns:own.test");
+        ClientTls tls =
+                ClientTls.of("x", files(own.certificate(), own.key(), own.certificate(), false));
+
+        Files.writeString(own.certificate(), "-----BEGIN CERT");
+        assertThat(subject(chainOf(tls))).isEqualTo("CN=own");
+        assertThat(subject(authoritiesOf(tls))).isEqualTo("CN=own");
+
+        Files.write(own.certificate(), Files.readAllBytes(renewed.certificate()));
+        assertThat(subject(chainOf(tls))).isEqualTo("CN=own");
+        assertThat(subject(authoritiesOf(tls))).isEqualTo("CN=renewed");
+
+        Files.write(own.key(), Files.readAllBytes(renewed.key()));
+        assertThat(subject(chainOf(tls))).isEqualTo("CN=renewed");
+    }
+
+    private static X509Certificate[] chainOf(ClientTls tls) {
+        X509KeyManager keys = tls.identity().orElseThrow();
+        return keys.getCertificateChain(keys.chooseClientAlias(new String[] {"EC"}, null, null));
+    }
+
+    private static X509Certificate[] authoritiesOf(ClientTls tls) {
+        return tls.authorities().orElseThrow().getAcceptedIssuers();
+    }
+
+    private static String subject(X509Certificate[] certificates) {
+        return certificates[0].getSubjectX500Principal().getName();
     }
 }

@@ -1,0 +1,66 @@
+package io.tempo.core.tls;
+
+import io.tempo.core.tasks.RateLimitedLogger;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * A value that is parsed from PEM files, and parsed again when they change. While they cannot be
+ * used, as between the replacement of a certificate and that of its key, the previous value stays.
+ * Thread-safe.
+ */
+final class RenewablePem<T> {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RenewablePem.class);
+    private static final RateLimitedLogger WARNINGS = new RateLimitedLogger(RenewablePem.class);
+
+    /** Reads the files that the configuration names. */
+    @FunctionalInterface
+    interface Source {
+        List<PemSource> read() throws IOException;
+    }
+
+    @FunctionalInterface
+    interface Parser<T> {
+        T parse(List<PemSource> files) throws IOException;
+    }
+
+    private final Source source;
+    private final Parser<T> parser;
+    private List<PemSource> files;
+    private T value;
+
+    /**
+     * Reads the files for the first time.
+     *
+     * @throws IOException naming the key, and the file, that cannot be used
+     */
+    RenewablePem(Source source, Parser<T> parser) throws IOException {
+        this.source = source;
+        this.parser = parser;
+        this.files = source.read();
+        this.value = parser.parse(files);
+    }
+
+    /** Reads the files again, and returns the newest usable value. */
+    synchronized T reload() {
+        try {
+            List<PemSource> current = source.read();
+            if (!current.equals(files)) {
+                value = parser.parse(current);
+                files = current;
+                LOG.info("reloaded {}", files.getFirst());
+            }
+        } catch (IOException e) {
+            WARNINGS.warn(
+                    files.getFirst().name(),
+                    "reloading failed, so the previous certificates stay in use: {}",
+                    e.getMessage());
+        }
+        return value;
+    }
+}
