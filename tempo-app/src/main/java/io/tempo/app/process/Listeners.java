@@ -8,6 +8,7 @@ import io.tempo.core.config.ListenerTlsConfig;
 import io.tempo.core.config.ReceiversConfig;
 import io.tempo.core.config.ServerConfig;
 import io.tempo.core.server.Gate;
+import io.tempo.core.server.Keepalive;
 import io.tempo.core.server.ListenAddress;
 import io.tempo.core.server.ListenerTls;
 import io.tempo.core.server.PlainErrors;
@@ -34,13 +35,7 @@ final class Listeners implements AutoCloseable {
     /** Queries have ended before; this is for pages for operators. */
     private static final Duration STOP_TIME = Duration.ofSeconds(1);
 
-    /**
-     * A querier whose machine has gone says no good-bye: its jobs are given to others after about
-     * twice this.
-     */
-    private static final Duration PING_INTERVAL = Duration.ofSeconds(5);
-
-    /** Tempo's default, which leaves {@link #PING_INTERVAL} in effect. */
+    /** Tempo's default, which leaves {@link Keepalive} in effect. */
     private static final Duration DEFAULT_KEEPALIVE = Duration.ofHours(2);
 
     private final ServerBuilder http;
@@ -75,9 +70,11 @@ final class Listeners implements AutoCloseable {
                                 config.grpcListenConnLimit())
                         // Streams have limits of their own; nothing else on this port takes long.
                         .requestTimeout(Duration.ZERO)
-                        .pingInterval(PING_INTERVAL)
                         .idleTimeout(unlessForever(config.grpcServerMaxConnectionIdle()));
         Duration pings = config.grpcServerKeepaliveTime();
+        if (pings.equals(DEFAULT_KEEPALIVE) || !pings.isPositive()) {
+            grpc.childChannelPipelineCustomizer(Keepalive::addTo);
+        }
         Timeouts.keepalive(
                 grpc,
                 new ReceiversConfig.ServerParameters(

@@ -2,6 +2,7 @@ package io.tempo.core.server;
 
 import com.linecorp.armeria.client.ClientFactory;
 import com.linecorp.armeria.client.ClientFactoryBuilder;
+import com.linecorp.armeria.client.ClientFactoryOptions;
 import com.linecorp.armeria.client.Endpoint;
 import com.linecorp.armeria.client.endpoint.DynamicEndpointGroup;
 import com.linecorp.armeria.client.endpoint.EndpointGroup;
@@ -13,34 +14,41 @@ import com.linecorp.armeria.common.auth.AuthToken;
 import com.linecorp.armeria.common.grpc.GrpcSerializationFormats;
 
 import io.grpc.Codec;
+import io.netty.channel.ChannelPipeline;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.GrpcClientConfig;
 import io.tempo.core.tls.ClientTls;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.function.Consumer;
 
 /**
  * How one component calls another by gRPC, as a {@code grpc_client_config} says: TLS, with a
  * certificate of its own if the other one asks for it, and a limit on the size of answers. Calls
- * have no time limit but those that callers give them; a connection whose other end answers no
- * pings is given up, and with it its calls. Thread-safe.
+ * have no time limit but those that callers give them; a connection whose other end goes silent
+ * is closed by {@link Keepalive}, which fails its calls. Thread-safe.
  */
 public final class GrpcChannels implements AutoCloseable {
 
-    /** Half-open connections are noticed within twice this. */
-    private static final Duration PING_INTERVAL = Duration.ofSeconds(5);
+    private static final Consumer<ChannelPipeline> KEEPALIVE = Keepalive::addTo;
 
     private static final Duration DEFAULT_CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
     private final GrpcClientConfig config;
     private final InternalToken token;
     private final ClientFactory connections;
+    private final ConnectedHosts connected;
 
-    private GrpcChannels(GrpcClientConfig config, InternalToken token, ClientFactory connections) {
+    private GrpcChannels(
+            GrpcClientConfig config,
+            InternalToken token,
+            ClientFactory connections,
+            ConnectedHosts connected) {
         this.config = config;
         this.token = token;
         this.connections = connections;
+        this.connected = connected;
     }
 
     /** As {@link #of(String, GrpcClientConfig, InternalToken)}, for calls without credentials. */
@@ -57,16 +65,18 @@ public final class GrpcChannels implements AutoCloseable {
      */
     public static GrpcChannels of(String key, GrpcClientConfig config, InternalToken token)
             throws IOException {
+        ConnectedHosts connected = new ConnectedHosts();
         ClientFactoryBuilder builder =
                 ClientFactory.builder()
                         .connectTimeout(connectTimeout(config))
-                        .pingInterval(PING_INTERVAL)
+                        .option(ClientFactoryOptions.CHANNEL_PIPELINE_CUSTOMIZER, KEEPALIVE)
+                        .connectionPoolListener(connected)
                         .idleTimeout(Duration.ofMinutes(1));
         if (config.tlsEnabled()) {
             ClientTls.of(key, config.tls()).applyTo(builder);
         }
         try {
-            return new GrpcChannels(config, token, builder.build());
+            return new GrpcChannels(config, token, builder.build(), connected);
         } catch (IllegalArgumentException | IllegalStateException e) {
             throw new IOException(key + ": TLS cannot be set up: " + reason(e), e);
         }
@@ -82,7 +92,8 @@ public final class GrpcChannels implements AutoCloseable {
 
     /**
      * A client of one server; cheap, as clients share connections. A host without an address is
-     * looked up for each call, which fails as unavailable if the host is not found within {@code connect_timeout}.
+     * looked up for each call. Without an open connection to it, the call fails as unavailable if the
+     * host is not found within {@code connect_timeout}.
      *
      * @param server where it is; with TLS, its certificate must be for the host's name even where
      *     the address is given, or for {@code tls_server_name}
@@ -112,7 +123,8 @@ public final class GrpcChannels implements AutoCloseable {
                 config.tlsEnabled() && !name.isEmpty() ? Endpoint.of(name, server.port()) : server;
         return server.hasIpAddr()
                 ? named.withIpAddr(server.ipAddr())
-                : new DynamicEndpointGroup(_ -> new HostLookup(server.host(), named, connectTimeout(config)));
+                : new DynamicEndpointGroup(
+                        _ -> new HostLookup(server.host(), named, connectTimeout(config), connected));
     }
 
     /**

@@ -20,12 +20,17 @@ import java.util.concurrent.TimeoutException;
 /**
  * Looks a host up for each call, through the JVM, which caches addresses for {@code
  * networkaddress.cache.ttl}. Armeria's resolver keeps an address for its record's TTL, and so would
- * dial the old address of a pod that has been replaced.
+ * dial the old address of a pod that has been replaced. While a lookup fails or hangs, calls use an
+ * open connection to the host, if there is one.
  *
  * @param server gives the port, and the name that the server's certificate must have
- * @param timeout how long a call waits for the address
+ * @param timeout how long a call without an open connection waits for the address
  */
-record HostLookup(String host, Endpoint server, Duration timeout) implements EndpointSelector {
+record HostLookup(String host, Endpoint server, Duration timeout, ConnectedHosts connected)
+        implements EndpointSelector {
+
+    /** A lookup that has run for this long is taken to hang. */
+    private static final Duration HANGING = Duration.ofMillis(500);
 
     /** A lookup blocks, and callers may be event loops. */
     private static final Executor THREADS =
@@ -33,7 +38,9 @@ record HostLookup(String host, Endpoint server, Duration timeout) implements End
                     Thread.ofPlatform().name("lookup-", 0).daemon().factory());
 
     /** Calls share a host's running lookup, so that a hanging DNS server blocks only one thread. */
-    private static final Map<String, CompletableFuture<String>> RUNNING = new ConcurrentHashMap<>();
+    private static final Map<String, Lookup> RUNNING = new ConcurrentHashMap<>();
+
+    private record Lookup(CompletableFuture<InetAddress> address, long beganNanos) {}
 
     @Override
     public Endpoint selectNow(ClientRequestContext call) {
@@ -44,25 +51,46 @@ record HostLookup(String host, Endpoint server, Duration timeout) implements End
     @SuppressWarnings("deprecation") // It is the method that a selector must implement.
     public CompletableFuture<Endpoint> select(
             ClientRequestContext call, ScheduledExecutorService timer, long timeoutMillis) {
-        return RUNNING.computeIfAbsent(
-                        host, _ -> CompletableFuture.supplyAsync(this::lookUp, THREADS))
-                .thenApply(server::withIpAddr)
-                .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
-                .exceptionallyCompose(
-                        failure ->
-                                CompletableFuture.failedFuture(
-                                        failure instanceof TimeoutException
-                                                ? new UnknownHostException(
-                                                        host
-                                                                + ": no answer from DNS within "
-                                                                + timeout.toMillis()
-                                                                + " ms")
-                                                : failure));
+        Lookup lookup =
+                RUNNING.computeIfAbsent(
+                        host,
+                        _ ->
+                                new Lookup(
+                                        CompletableFuture.supplyAsync(this::lookUp, THREADS),
+                                        System.nanoTime()));
+        long waitNanos =
+                connected.addressOf(host).isPresent()
+                        ? lookup.beganNanos + HANGING.toNanos() - System.nanoTime()
+                        : timeout.toNanos();
+        return lookup.address
+                .copy()
+                .orTimeout(waitNanos, TimeUnit.NANOSECONDS)
+                .handle(this::choose)
+                .thenApply(address -> server.withIpAddr(address.getHostAddress()));
     }
 
-    private String lookUp() {
+    private InetAddress choose(InetAddress found, Throwable failure) {
+        if (failure == null) {
+            connected.resolved(host, found);
+            return found;
+        }
+        connected.unresolved(host);
+        return connected.addressOf(host).orElseThrow(() -> described(failure));
+    }
+
+    private CompletionException described(Throwable failure) {
+        return switch (failure) {
+            case CompletionException wrapped -> wrapped;
+            case TimeoutException _ ->
+                    new CompletionException(
+                            new UnknownHostException(host + ": the DNS lookup has timed out"));
+            default -> new CompletionException(failure);
+        };
+    }
+
+    private InetAddress lookUp() {
         try {
-            return InetAddress.getAllByName(host)[0].getHostAddress();
+            return InetAddress.getAllByName(host)[0];
         } catch (UnknownHostException e) {
             throw new CompletionException(e);
         } finally {

@@ -17,7 +17,6 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +44,6 @@ public final class FrontendPullers implements AutoCloseable {
     private final JobRunner runner;
     private final ExecutorService workers;
     private final ExecutorService drains = Executors.newVirtualThreadPerTaskExecutor();
-    private final Map<String, List<Endpoint>> resolved = new HashMap<>();
     private final Set<String> unresolvable = new HashSet<>();
     private final Map<Endpoint, JobPuller> pullers = new ConcurrentHashMap<>();
     private final Thread refresher;
@@ -190,15 +188,15 @@ public final class FrontendPullers implements AutoCloseable {
     private List<Endpoint> lookUp(String address) {
         try {
             List<Endpoint> found = resolver.resolve(address);
-            resolved.put(address, found);
             unresolvable.remove(address);
+            return found;
         } catch (IOException | RuntimeException e) {
             if (unresolvable.add(address)) {
                 log.warn("resolving query-frontends at {} failed: {}", address, e.toString());
             }
+            // Open connections stay. Other addresses may belong to another pod by now.
+            return List.of();
         }
-        // What was found last stays, as long as there is nothing new.
-        return resolved.getOrDefault(address, List.of());
     }
 
     /** The share of one of several frontends. Queriers differ in which of them has one more. */

@@ -124,7 +124,7 @@ final class FrontendPullersTest {
         known = List.of(two);
         first.queue.close();
         awaitSlots(0, 6);
-        lookupFails = true; // what was known stays
+        lookupFails = true; // the open connection stays
         assertThat(second.searchText("{ status = error }", 10)).contains("TraceMatch");
         assertThat(second.queue.slots()).isEqualTo(6);
         lookupFails = false;
@@ -153,6 +153,21 @@ final class FrontendPullersTest {
         assertThat(first.searchText("{ status = error }", 10)).contains("TraceMatch");
         first.queue.close();
         awaitSlots(0, 4);
+    }
+
+    @Test
+    void aFrontendWhoseNameIsGoneIsNotDialledAgain() throws Exception {
+        known = List.of(serve(first));
+        FrontendPullers querier = querier(2, 0, TestQueriers.of(first.store));
+        awaitSlots(2, 0);
+
+        lookupFails = true;
+        first.queue.close();
+
+        Eventually.value(
+                "no frontend is left",
+                querier::unreadyReason,
+                reason -> reason.orElse("").contains("was found"));
     }
 
     @Test

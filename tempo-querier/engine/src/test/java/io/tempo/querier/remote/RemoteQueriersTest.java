@@ -13,6 +13,7 @@ import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.server.GrpcChannels;
 import io.tempo.core.testing.Eventually;
+import io.tempo.core.testing.TcpRelay;
 import io.tempo.core.testing.TestServers;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.querier.Querier;
@@ -31,15 +32,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 import java.io.IOException;
-import java.net.ServerSocket;
-import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -408,54 +406,6 @@ final class RemoteQueriersTest {
         }
     }
 
-    /** A way to a server on which, from some time on, nothing comes through any more. */
-    private static final class Wire implements AutoCloseable {
-        private final ServerSocket door = new ServerSocket(0);
-        private final List<Socket> ends = new CopyOnWriteArrayList<>();
-        private volatile boolean cut;
-
-        Wire(int port) throws IOException {
-            Thread.ofVirtual()
-                    .start(
-                            () -> {
-                                try {
-                                    while (true) {
-                                        Socket one = door.accept();
-                                        Socket other = new Socket("127.0.0.1", port);
-                                        ends.addAll(List.of(one, other));
-                                        Thread.ofVirtual().start(() -> carry(one, other));
-                                        Thread.ofVirtual().start(() -> carry(other, one));
-                                    }
-                                } catch (IOException closed) {
-                                    cut = true;
-                                }
-                            });
-        }
-
-        private void carry(Socket from, Socket to) {
-            byte[] some = new byte[1 << 13];
-            try {
-                for (int n = from.getInputStream().read(some);
-                        n >= 0;
-                        n = from.getInputStream().read(some)) {
-                    if (!cut) {
-                        to.getOutputStream().write(some, 0, n);
-                    }
-                }
-            } catch (IOException closed) {
-                cut = true;
-            }
-        }
-
-        @Override
-        public void close() throws IOException {
-            door.close();
-            for (Socket end : ends) {
-                end.close();
-            }
-        }
-    }
-
     @Test
     void aQuerierThatVanishesWithoutAWordLeavesItsJobsToOthers() throws Exception {
         ServerBuilder builder =
@@ -466,8 +416,8 @@ final class RemoteQueriersTest {
         Server frontend = builder.build();
         frontend.start().join();
         CountDownLatch stuck = new CountDownLatch(1);
-        try (Wire wire = new Wire(frontend.activeLocalPort())) {
-            address = "127.0.0.1:" + wire.door.getLocalPort();
+        try (TcpRelay relay = new TcpRelay(frontend.activeLocalPort())) {
+            address = "127.0.0.1:" + relay.port();
             try (JobPuller vanishing =
                     querier(
                             (job, control) -> {
@@ -479,7 +429,7 @@ final class RemoteQueriersTest {
                             MAX_MESSAGE)) {
                 CompletableFuture<String> answer = CompletableFuture.supplyAsync(this::everything);
                 stuck.await();
-                wire.cut = true;
+                relay.cut();
                 // Where nobody has to answer within a second to be thought alive.
                 address = "127.0.0.1:" + server.activeLocalPort();
                 try (JobPuller staying = querier(TestQueriers.of(kit.store), 1, MAX_MESSAGE)) {

@@ -20,6 +20,10 @@ import io.tempo.core.jobs.RecentJob;
 import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.jobs.RecentJobsGrpc;
 import io.tempo.core.testing.ChildJvm;
+import io.tempo.core.testing.Eventually;
+import io.tempo.core.testing.FixedPorts;
+import io.tempo.core.testing.FullSuite;
+import io.tempo.core.testing.TcpRelay;
 import io.tempo.core.testing.TestCertificates;
 import io.tempo.core.testing.TestServers;
 
@@ -35,12 +39,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.Security;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Future;
 
 /** Calls between components over real connections, with and without TLS. */
 @Order(1)
@@ -135,7 +141,7 @@ class GrpcChannelsTest {
                                     Endpoint.of("pod.test", Integer.parseInt(arguments[0])),
                                     RecentJobsGrpc.RecentJobsBlockingStub.class);
             List<String> answers = new ArrayList<>();
-            for (String line : List.of("127.0.0.1 pod.test", "", "127.0.0.2 pod.test")) {
+            for (String line : List.of("", "127.0.0.1 pod.test", "", "127.0.0.2 pod.test")) {
                 Files.writeString(hosts, line);
                 try {
                     answers.add(
@@ -174,6 +180,43 @@ class GrpcChannelsTest {
         }
     }
 
+    /** Prints the outcomes of calls while lookups fail or hang, before and after a disconnect. */
+    static final class LostName {
+        public static void main(String[] arguments) throws Exception {
+            Security.setProperty("networkaddress.cache.ttl", "0");
+            Security.setProperty("networkaddress.cache.negative.ttl", "0");
+            Path hosts = Path.of(System.getProperty("jdk.net.hosts.file"));
+            Files.writeString(hosts, "127.0.0.1 pod.test");
+            int port = FixedPorts.next();
+            Server first = echoAt(port);
+            GrpcChannels channels = configured("connect_timeout: 2s");
+            Endpoint pod = Endpoint.of("pod.test", port);
+            Eventually.until("it has connected", () -> failure(channels, pod) == Status.Code.OK);
+
+            Files.delete(hosts);
+            if (arguments[0].equals("hangs")) {
+                new ProcessBuilder("mkfifo", hosts.toString()).start().waitFor();
+            }
+            System.out.println("connected: " + failure(channels, pod));
+            first.stop().join();
+            Eventually.until("it has disconnected", () -> failure(channels, pod) != Status.Code.OK);
+            var _ = echoAt(port);
+            System.out.println("disconnected: " + failure(channels, pod));
+            Runtime.getRuntime().halt(0);
+        }
+
+        private static Server echoAt(int port) {
+            Server server =
+                    Server.builder()
+                            .defaultHostname("localhost")
+                            .http(new InetSocketAddress("127.0.0.1", port))
+                            .service(GrpcService.builder().addService(new Echo()).build())
+                            .build();
+            server.start().join();
+            return server;
+        }
+    }
+
     private static int ask(GrpcChannels channels, Endpoint where, int letters) throws IOException {
         return channels.client(where, RecentJobsGrpc.RecentJobsBlockingStub.class)
                 .run(RecentJob.newBuilder().setFloorNanos(letters).build())
@@ -209,7 +252,7 @@ class GrpcChannelsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @EnabledOnOs(value = OS.LINUX, disabledReason = "needs the address 127.0.0.2")
-    void aClientFollowsANameToItsNewAddress(boolean tlsServerName) {
+    void aClientKeepsItsConnectionWithoutANameAndFollowsTheNameToItsNewAddress(boolean tlsServerName) {
         int port = tlsServerName ? tls(ClientAuth.NONE) : start(Server.builder().http(0));
         String settings =
                 "tls_enabled: %s, tls_server_name: live-store.test, tls_ca_path: %s"
@@ -220,7 +263,7 @@ class GrpcChannelsTest {
                                 "-Djdk.net.hosts.file=" + folder.resolve(port + ".hosts"))
                         .start(folder.resolve(port + ".log"))) {
             caller.awaitEnd();
-            assertThat(caller.output()).contains("[127.0.0.1, UNAVAILABLE, 127.0.0.2]");
+            assertThat(caller.output()).contains("[UNAVAILABLE, 127.0.0.1, 127.0.0.1, 127.0.0.2]");
         }
     }
 
@@ -237,6 +280,63 @@ class GrpcChannelsTest {
             caller.awaitEnd();
             assertThat(caller.output()).contains("[UNAVAILABLE, UNAVAILABLE, UNAVAILABLE] 1");
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"fails", "hangs"})
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "needs a named pipe")
+    void withoutDnsAnOpenConnectionIsUsedButNotRedialled(String lookup) {
+        try (ChildJvm caller =
+                ChildJvm.of(LostName.class, lookup)
+                        .options("-Djdk.net.hosts.file=" + folder.resolve(lookup + ".hosts"))
+                        .start(folder.resolve(lookup + ".log"))) {
+            caller.awaitEnd();
+            assertThat(caller.output().lines())
+                    .contains("connected: OK", "disconnected: UNAVAILABLE");
+        }
+    }
+
+    @Test
+    @FullSuite
+    void callsFailWhenTheirServerGoesSilentAlthoughMoreAreSent() throws Exception {
+        try (TcpRelay relay = new TcpRelay(plain())) {
+            var stub =
+                    channels()
+                            .client(
+                                    Endpoint.of("127.0.0.1", relay.port()),
+                                    RecentJobsGrpc.RecentJobsFutureStub.class);
+            var _ = stub.run(RecentJob.getDefaultInstance()).get();
+            relay.forgetConnections();
+
+            Future<?> call = stub.run(RecentJob.getDefaultInstance());
+            Eventually.until(
+                    "the call has ended",
+                    () -> {
+                        var _ = stub.run(RecentJob.getDefaultInstance());
+                        return call.isDone();
+                    });
+            assertThat(call.state()).isEqualTo(Future.State.FAILED);
+            Eventually.passes(
+                    "a new connection works", () -> stub.run(RecentJob.getDefaultInstance()).get());
+        }
+    }
+
+    @Test
+    void aRenewedClientCertificateIsShownWithoutARestart() throws Exception {
+        int port = tls(ClientAuth.REQUIRE);
+        Path certificate = Files.copy(stranger.certificate(), folder.resolve("renewed.crt"));
+        Path key = Files.copy(stranger.key(), folder.resolve("renewed.key"));
+        GrpcChannels channels =
+                channels(
+                        "tls_enabled: true",
+                        file("tls_ca_path", server.certificate()),
+                        file("tls_cert_path", certificate),
+                        file("tls_key_path", key));
+        assertThat(failure(channels, localhost(port))).isNotEqualTo(Status.Code.OK);
+
+        Files.write(certificate, Files.readAllBytes(client.certificate()));
+        Files.write(key, Files.readAllBytes(client.key()));
+        assertThat(ask(channels, localhost(port), 5)).isEqualTo(5);
     }
 
     @Test

@@ -1,0 +1,95 @@
+package io.tempo.core.server;
+
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPipeline;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.time.Duration;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Closes an HTTP/2 connection whose other end has been silent for 10 to 12 seconds, as after a
+ * power failure, a network partition or SIGSTOP. Armeria's own pings miss that on a busy
+ * connection, because each write postpones them.
+ *
+ * <p>A ping is sent after an interval without a read, to prompt the other end. It is also sent
+ * after an interval without a write: while a large message crosses a slow link, its sender's pings
+ * wait behind it, so the receiver has to show by itself that it is alive.
+ */
+public final class Keepalive extends ChannelDuplexHandler {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Keepalive.class);
+
+    private static final Duration INTERVAL = Duration.ofSeconds(2);
+
+    /** Intervals are counted, not timed, so a pause of this process is not blamed on the other. */
+    private static final int MAX_SILENT_INTERVALS = 5;
+
+    private boolean hasRead;
+    private boolean hasWritten;
+    private int silentIntervals;
+    private Future<?> timer;
+
+    private Keepalive() {}
+
+    /** Watches the connection of a client's or a server's pipeline. */
+    public static void addTo(ChannelPipeline pipeline) {
+        pipeline.addFirst(new Keepalive());
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+        long nanos = INTERVAL.toNanos();
+        timer =
+                ctx.executor()
+                        .scheduleWithFixedDelay(
+                                () -> check(ctx), nanos, nanos, TimeUnit.NANOSECONDS);
+    }
+
+    @Override
+    public void handlerRemoved(ChannelHandlerContext ctx) {
+        timer.cancel(false);
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        hasRead = true;
+        ctx.fireChannelRead(message);
+    }
+
+    @Override
+    public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+        hasWritten = true;
+        var _ = ctx.write(message, promise);
+    }
+
+    private void check(ChannelHandlerContext ctx) {
+        ChannelHandlerContext http2 = ctx.pipeline().context(Http2ConnectionHandler.class);
+        if (http2 == null || !ctx.channel().isActive()) {
+            return; // Handshakes and HTTP/1 have their own timeouts.
+        }
+        boolean isSilent = !hasRead && ctx.channel().config().isAutoRead();
+        silentIntervals = isSilent ? silentIntervals + 1 : 0;
+        if (silentIntervals >= MAX_SILENT_INTERVALS) {
+            LOG.warn(
+                    "closing the gRPC connection with {}, which has sent nothing for {} s; check"
+                            + " that process and the network",
+                    ctx.channel().remoteAddress(),
+                    INTERVAL.multipliedBy(silentIntervals).toSeconds());
+            // From the head of the pipeline, where HTTP/2 cannot wait for running calls.
+            var _ = ctx.close();
+        } else if (!hasRead || !hasWritten) {
+            Http2ConnectionHandler handler = (Http2ConnectionHandler) http2.handler();
+            var _ = handler.encoder().writePing(http2, false, 0, http2.newPromise());
+            http2.flush();
+        }
+        hasRead = false;
+        hasWritten = false;
+    }
+}
