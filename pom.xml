@@ -25,6 +25,7 @@
     <module>tempo-junit</module>
     <module>tests/integration</module>
     <module>tests/browser</module>
+    <module>tests/hosts</module>
     <module>benchmarks</module>
   </modules>
 
