@@ -226,6 +226,10 @@ final class LiveStoreCalls implements AutoCloseable {
                 if (job.isSplittable()) {
                     throw new SplitJobException(reason.getMessage());
                 }
+                // Or several live-stores advertise this address, and another one has answered.
+                problems.add(
+                        "live-store %s was not reached at %s, or no longer has the partition"
+                                .formatted(member.instance(), member.address()));
             }
             default -> problem(member, reason.getMessage());
         }

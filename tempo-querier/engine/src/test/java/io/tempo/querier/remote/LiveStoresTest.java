@@ -150,14 +150,13 @@ final class LiveStoresTest extends LiveStoresFixture {
         assertThat(kit.searchText("{ }", 1000)).contains("TraceMatch");
         assertThat(doubts.get()).isPositive();
         // Those that are said to have it may not have it either.
-        owners =
-                new PartitionOwnership(
-                        List.of(
-                                List.of(a.member()),
-                                List.of(store("b", "").member()),
-                                List.of(a.member())));
+        var b = store("b", "").member();
+        owners = new PartitionOwnership(List.of(List.of(a.member()), List.of(b), List.of(a.member())));
         assertThat(kit.unreadable("{ }"))
-                .containsExactly("partition 1 of the span log has no live-store");
+                .containsExactly(
+                        "partition 1 of the span log: live-store b was not reached at "
+                                + b.address()
+                                + ", or no longer has the partition");
     }
 
     @Test

@@ -86,7 +86,10 @@ final class SharedJobsTest extends LiveStoresFixture {
         }
         sharedBy(a);
         assertThat(kit.unreadable("{ }"))
-                .containsExactly("partition 2 of the span log has no live-store");
+                .singleElement()
+                .asString()
+                .startsWith(
+                        "partition 2 of the span log: live-store a was not reached at 127.0.0.1:");
         assertThat(a.openViews).hasValue(0);
         // The querier learns of it before the frontend.
         owners =
