@@ -281,6 +281,8 @@ class QueryCommandTest {
                     search {} --timeout 5           | --timeout takes a duration such as 30s: got 5
                     search {} --timeout 0s          | --timeout takes a duration such as 30s: got 0s
                     search {} --url ftp://x         | --url takes an address such as http://host:3200: got ftp://x
+                    search {} --url http://a_b:1    | --url: the host name a_b has an underscore
+                    search {} --url http://a/?b_c   | --url takes an address such as http://host:3200: got http://a/?b_c
                     search {} --url http://a:x      | --url takes an address such as http://host:3200: got http://a:x
                     search {} --url http://a/?b     | --url takes an address such as http://host:3200: got http://a/?b
                     search {} --header a            | Value for option option '--header'

@@ -2,6 +2,7 @@ package io.tempo.app.client;
 
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.TimeExpression;
+import io.tempo.core.client.HostUnderscore;
 
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -14,6 +15,7 @@ import java.net.URISyntaxException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /** Options for the server's address, the tenant and the credentials. */
 public final class ConnectionOptions {
@@ -107,6 +109,10 @@ public final class ConnectionOptions {
     private String base(String option, String url) {
         String given = url.strip().replaceFirst("/+$", "");
         String full = given.contains("://") ? given : "http://" + given;
+        Optional<String> underscore = HostUnderscore.problem(full);
+        if (underscore.isPresent()) {
+            throw wrong(option + ": " + underscore.get());
+        }
         try {
             URI uri = new URI(full);
             boolean http = "http".equals(uri.getScheme()) || "https".equals(uri.getScheme());

@@ -15,6 +15,7 @@ import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.RequestHeaders;
 
 import io.tempo.app.loadgen.LoadGenerator.Answer;
+import io.tempo.core.client.ClientFactories;
 import io.tempo.core.load.LoadRequest;
 
 import java.io.IOException;
@@ -27,7 +28,7 @@ final class GrpcConnection implements LoadGenerator.Connection {
     private static final int PREFIX = 5;
 
     private final ClientFactory factory =
-            ClientFactory.builder().connectTimeoutMillis(60_000).build();
+            ClientFactories.builder().connectTimeoutMillis(60_000).build();
     private final WebClient client;
 
     GrpcConnection(LoadGenerator.Settings settings) {

@@ -1,6 +1,7 @@
 package io.tempo.app.loadgen;
 
 import io.tempo.app.client.TokenOption;
+import io.tempo.core.client.HostUnderscore;
 import io.tempo.core.load.LoadShape;
 import io.tempo.core.load.RequestSource;
 import io.tempo.core.load.Traffic;
@@ -220,6 +221,9 @@ public final class LoadGenCommand implements Callable<Integer> {
             // Said below.
         }
         throw new ParameterException(
-                spec.commandLine(), "--endpoint takes host:port: got " + given);
+                spec.commandLine(),
+                HostUnderscore.problem(given)
+                        .map(problem -> "--endpoint: " + problem)
+                        .orElse("--endpoint takes host:port: got " + given));
     }
 }

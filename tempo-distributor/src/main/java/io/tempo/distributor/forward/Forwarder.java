@@ -5,6 +5,7 @@ import com.linecorp.armeria.client.ClientFactoryBuilder;
 import com.linecorp.armeria.client.Endpoint;
 import com.linecorp.armeria.common.SessionProtocol;
 
+import io.tempo.core.client.ClientFactories;
 import io.tempo.core.config.ForwarderConfig;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpScanner;
@@ -66,7 +67,7 @@ final class Forwarder implements AutoCloseable {
 
     private static ClientFactory connections(String key, ForwarderConfig.Tls tls)
             throws IOException {
-        ClientFactoryBuilder builder = ClientFactory.builder();
+        ClientFactoryBuilder builder = ClientFactories.builder();
         if (!tls.insecure()) {
             ClientTls.trusting(key + ".otlpgrpc.tls.cert_file", tls.certFile()).applyTo(builder);
         }

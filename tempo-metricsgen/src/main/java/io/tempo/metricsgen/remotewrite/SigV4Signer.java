@@ -3,6 +3,7 @@ package io.tempo.metricsgen.remotewrite;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpHeadersBuilder;
 
+import io.tempo.core.client.HostUnderscore;
 import io.tempo.core.client.ReceiverUrl;
 import io.tempo.core.client.RequestAuthenticator;
 import io.tempo.core.config.RemoteWriteConfig;
@@ -25,6 +26,7 @@ import software.amazon.awssdk.services.sts.model.AssumeRoleRequest;
 
 import java.io.IOException;
 import java.net.URI;
+import java.util.Optional;
 
 /**
  * Signs requests with AWS Signature Version 4. The region and credentials are looked up at the
@@ -54,6 +56,10 @@ final class SigV4Signer implements RequestAuthenticator {
     @Override
     public void authenticate(ReceiverUrl url, HttpHeadersBuilder headers, byte[] body)
             throws IOException {
+        Optional<String> underscore = HostUnderscore.problem(url.host());
+        if (underscore.isPresent()) {
+            throw new IOException("sigv4: " + underscore.get());
+        }
         try {
             Identity own = identity();
             SdkHttpRequest signed =

@@ -1,5 +1,6 @@
 package io.tempo.core.client;
 
+import com.google.common.base.Throwables;
 import com.linecorp.armeria.client.ClientFactory;
 import com.linecorp.armeria.client.ClientFactoryBuilder;
 import com.linecorp.armeria.client.Endpoint;
@@ -69,7 +70,7 @@ public final class HttpPoster implements AutoCloseable {
         serverName = tls.map(RemoteWriteConfig.Tls::serverName).orElse("");
         proxy = proxy(key, proxyConfig, url).filter(p -> p.isFor(url.host(), url.port()));
         ClientFactoryBuilder builder =
-                ClientFactory.builder().connectTimeout(CONNECT_TIMEOUT).idleTimeout(IDLE);
+                ClientFactories.builder().connectTimeout(CONNECT_TIMEOUT).idleTimeout(IDLE);
         if (tls.isPresent()) {
             ClientTls.of(key + ".tls_config", tls.get()).applyTo(builder);
         }
@@ -145,7 +146,19 @@ public final class HttpPoster implements AutoCloseable {
                         .authority(url.authority())
                         .add(headers)
                         .build();
-        return client.build().blocking().execute(request, HttpData.wrap(body));
+        try {
+            return client.build().blocking().execute(request, HttpData.wrap(body));
+        } catch (RuntimeException e) {
+            Optional<String> underscore = HostUnderscore.problem(url.host());
+            if (url.isTls()
+                    && underscore.isPresent()
+                    && Throwables.getRootCause(e) instanceof IllegalArgumentException) {
+                // Without the cause, which callers would report, and which does not name the
+                // character.
+                throw new IOException("TLS: " + underscore.get());
+            }
+            throw e;
+        }
     }
 
     /** The server under the name that its certificate must have. */

@@ -1,2 +1,2 @@
-/** Posts to the HTTP servers that the configuration names. */
+/** Clients of the servers that the configuration names. */
 package io.tempo.core.client;

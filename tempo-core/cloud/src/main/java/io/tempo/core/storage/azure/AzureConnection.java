@@ -17,6 +17,7 @@ import com.azure.storage.blob.BlobServiceVersion;
 import com.azure.storage.common.StorageSharedKeyCredential;
 import com.azure.storage.common.policy.RequestRetryOptions;
 
+import io.tempo.core.client.HostUnderscore;
 import io.tempo.core.config.AzureConfig;
 import io.tempo.core.proxy.HttpProxies;
 import io.tempo.core.storage.bucket.RequestMetrics;
@@ -27,6 +28,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.regex.Pattern;
@@ -122,6 +124,10 @@ final class AzureConnection {
 
     /** The clouds have the account in the host name; Azurite has it in the path. */
     static String accountUrl(String block, String account, String suffix) throws IOException {
+        Optional<String> underscore = HostUnderscore.problem(suffix);
+        if (underscore.isPresent()) {
+            throw new IOException(block + ".endpoint_suffix: " + underscore.get());
+        }
         if (DOMAIN.matcher(suffix).matches()) {
             return "https://" + account + '.' + suffix;
         }

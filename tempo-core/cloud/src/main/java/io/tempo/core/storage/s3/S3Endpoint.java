@@ -1,5 +1,6 @@
 package io.tempo.core.storage.s3;
 
+import io.tempo.core.client.HostUnderscore;
 import io.tempo.core.config.S3Config;
 
 import java.io.IOException;
@@ -70,6 +71,10 @@ record S3Endpoint(
     }
 
     private static URI uri(String key, String endpoint, boolean insecure) throws IOException {
+        Optional<String> underscore = HostUnderscore.problem(endpoint);
+        if (underscore.isPresent()) {
+            throw new IOException(key + ".endpoint: " + underscore.get());
+        }
         try {
             URI uri = new URI((insecure ? "http://" : "https://") + endpoint);
             if (uri.getHost() != null

@@ -200,4 +200,11 @@ class AzureConnectionTest {
             return Mono.just(body);
         }
     }
+
+    @Test
+    void namesAnUnderscore() {
+        assertThatThrownBy(() -> AzureConnection.accountUrl("azure", "a", "my_azurite:10000"))
+                .hasMessageContaining(
+                        "azure.endpoint_suffix: the host name my_azurite has an underscore");
+    }
 }

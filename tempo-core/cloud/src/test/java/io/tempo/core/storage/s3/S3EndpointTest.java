@@ -63,11 +63,17 @@ class S3EndpointTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"https://minio:9000", "minio/path", "minio:port", "a b", "u@minio", "m?x"})
+            strings = {"https://minio:9000", "minio/path", "minio:port", "a b", "u@minio", "m?x", "minio/a_b"})
     void refusesWhatIsNoHost(String endpoint) {
         assertThatThrownBy(() -> of("endpoint: '" + endpoint + "'"))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("storage.trace.s3.endpoint: expected host or host:port")
                 .hasMessageContaining(endpoint);
+    }
+
+    @Test
+    void namesAnUnderscore() {
+        assertThatThrownBy(() -> of("endpoint: 'stack_minio:9000'"))
+                .hasMessageContaining("s3.endpoint: the host name stack_minio has an underscore");
     }
 }
