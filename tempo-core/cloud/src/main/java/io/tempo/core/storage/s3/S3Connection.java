@@ -179,7 +179,8 @@ final class S3Connection {
     private static AwsCredentialsProvider credentials(String key, S3Config config)
             throws IOException {
         if (config.accessKey().isEmpty() && !config.secretKey().isSet()) {
-            return DefaultCredentialsProvider.builder().build();
+            return MinioCredentials.after(
+                    DefaultCredentialsProvider.builder().build(), System.getenv());
         }
         if (config.accessKey().isEmpty() || !config.secretKey().isSet()) {
             throw new IOException(
