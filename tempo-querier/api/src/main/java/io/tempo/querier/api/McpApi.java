@@ -66,13 +66,13 @@ final class McpApi implements AutoCloseable {
         if (refusal.isPresent()) {
             return respond(refusal.get());
         }
-        if (session.isEmpty()) {
-            return PlainText.of(HttpStatus.METHOD_NOT_ALLOWED, "expected POST, or a session id");
-        }
         String key = owner + '/' + session;
         if (call.request().method() == HttpMethod.GET) {
-            return stream(call.ctx(), key);
+            return session.isEmpty()
+                    ? PlainText.of(HttpStatus.METHOD_NOT_ALLOWED, "expected POST, or a session id")
+                    : stream(call.ctx(), key);
         }
+        // Without a session too: that is how Grafana's MCP server detects this one.
         HttpResponseWriter stream = streams.remove(key);
         if (stream != null) {
             stream.close();

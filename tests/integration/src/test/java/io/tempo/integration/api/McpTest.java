@@ -312,4 +312,15 @@ class McpTest {
             assertThat(plain.get(PATH).statusCode()).isEqualTo(404);
         }
     }
+
+    /** Grafana's MCP server offers the tools only after the first, and the AI SDK sends the second. */
+    @Test
+    void clientsMayProbeBeforeTheyHaveASession() throws Exception {
+        HttpRequest end = client.request(PATH).DELETE().build();
+        assertThat(client.http().send(end, HttpResponse.BodyHandlers.discarding()).statusCode())
+                .isEqualTo(200);
+        HttpRequest stream = client.request(PATH).header("MCP-Protocol-Version", "2025-11-25").build();
+        assertThat(client.http().send(stream, HttpResponse.BodyHandlers.discarding()).statusCode())
+                .isEqualTo(405);
+    }
 }

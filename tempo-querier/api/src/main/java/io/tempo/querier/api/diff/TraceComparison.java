@@ -91,9 +91,14 @@ public final class TraceComparison {
         return new TraceOperations(base).changesTo(new TraceOperations(compare));
     }
 
-    /** The differences. */
+    /** The differences, as the HTTP API returns them. */
     public ObjectNode json(Format format) {
-        return json(format, MAX_PATCH_BYTES);
+        ObjectNode json = json(format, MAX_PATCH_BYTES);
+        if (format == Format.SUMMARY_AND_PATCH) {
+            // Where Tempo's clients look for it. This project's clients read the top level.
+            json.set("summary", json(Format.SUMMARY));
+        }
+        return json;
     }
 
     /** The differences; a summary leaves out a patch of more than so many bytes. */

@@ -25,7 +25,7 @@ import java.util.function.UnaryOperator;
  * server/discover}, {@code ping}, and the listing and use of tools and documents. It keeps nothing
  * between messages, so any instance can answer any of them. Thread-safe.
  *
- * <p>Source: the protocol's specification, revisions 2025-06-18 and 2026-07-28, and JSON-RPC 2.0.
+ * <p>Source: the protocol's specification, revisions 2025-06-18 to 2026-07-28, and JSON-RPC 2.0.
  *
  * @param <C> who asks
  */
@@ -34,7 +34,8 @@ public final class McpServer<C> {
     private static final Logger log = LoggerFactory.getLogger(McpServer.class);
 
     /** Those that begin with {@code initialize}, newest first. */
-    private static final List<String> REVISIONS = List.of("2025-06-18", "2025-03-26", "2024-11-05");
+    private static final List<String> REVISIONS =
+            List.of("2025-11-25", "2025-06-18", "2025-03-26", "2024-11-05");
 
     private static final String CONTENT_VERSION = "1.0";
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;

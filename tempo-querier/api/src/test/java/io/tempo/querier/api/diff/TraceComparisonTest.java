@@ -106,6 +106,9 @@ class TraceComparisonTest {
 
         JsonNode summary = compare(TraceComparison.Format.SUMMARY_AND_PATCH, base, other);
         assertThat(summary.path("patch")).isEqualTo(patch);
+        JsonNode alone = compare(TraceComparison.Format.SUMMARY, base, other);
+        assertThat(summary.path("summary")).isEqualTo(alone);
+        assertThat(alone.has("summary")).isFalse();
         assertThat(summary.path("signals").path("errors").asText()).isEqualTo("increased");
         assertThat(summary.path("signals").path("structure").asText()).isEqualTo("changed");
         assertThat(summary.path("changedServices").toString()).isEqualTo("[\"cache\",\"shop\"]");
