@@ -161,6 +161,8 @@ checks_server() {
         http://localhost:4318/v1/traces
     await server "$trace" curl -sS -G --data-urlencode 'q={ resource.service.name = "cart" }' \
         http://localhost:3200/api/search
+    step "loads the image's native libraries"
+    await server /usr/share/tempo/native/libzstd cat /proc/1/maps
     step "a command beside the server has a small heap"
     run exec -d -e JAVA_OPTS=-Xmx9g server tempo loadgen --duration 60s --rate 100 > /dev/null
     await server -Xmx256m sh -c 'cat /proc/[0-9]*/cmdline | tr "\0" " "'

@@ -47,6 +47,7 @@ final class Server {
      */
     static int run(LoadedConfig loaded, Companion companion) {
         Thread.setDefaultUncaughtExceptionHandler(Server::uncaught);
+        RelativePaths.describe(loaded).forEach(log::info);
         TempoProcess process;
         try {
             process = TempoProcess.listen(loaded);
@@ -62,6 +63,7 @@ final class Server {
                         Thread.ofPlatform().name("shutdown").unstarted(() -> stop(process, companion)));
         StopSignals.areSuccess();
         process.watchHeap(Server::stalled);
+        HealthFile.ofImage().ifPresent(file -> file.write(HealthTarget.of(loaded.config(), process)));
         process.started();
         // A collector of JSON logs reads standard output too, and expects no plain lines.
         boolean json = loaded.config().server().logFormat() == LogFormat.JSON;

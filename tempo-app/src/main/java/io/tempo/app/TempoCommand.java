@@ -88,7 +88,7 @@ final class TempoCommand implements Callable<Integer> {
                 System.out.print(BuildInfo.current().details());
                 yield 0;
             }
-            case HEALTH -> HealthProbe.ask(loaded.healthUrl());
+            case HEALTH -> HealthProbe.run(loaded.healthUrl());
             case VERIFY -> verify(loaded);
             case RUN -> {
                 Logging.configure(loaded.config().server());

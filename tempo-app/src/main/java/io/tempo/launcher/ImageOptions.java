@@ -15,6 +15,14 @@ import java.util.Optional;
  */
 public final class ImageOptions {
 
+    /**
+     * The system property with the folders in which the server may leave its address for the health
+     * check.
+     */
+    public static final String HEALTH_FOLDERS = "tempo.health.folders";
+
+    private static final String VOLUME_FOLDER = "/var/tempo/.libraries";
+
     private ImageOptions() {}
 
     /**
@@ -34,6 +42,9 @@ public final class ImageOptions {
         }
         temporaryFolder(JvmOptions.isServer(arguments))
                 .ifPresent(folder -> options.add(0, "-Djava.io.tmpdir=" + folder));
+        // Container runtimes mount a writable /dev/shm, also over a read-only root.
+        options.add(0, "-D" + HEALTH_FOLDERS + "=/dev/shm:/tmp:" + VOLUME_FOLDER);
+        options.addAll(0, new ImageLibraries(Launcher.jar()).options(user.inherited()));
         System.out.println(String.join("\n", options));
     }
 
@@ -44,7 +55,7 @@ public final class ImageOptions {
      */
     private static Optional<Path> temporaryFolder(boolean clean) {
         boolean readOnly = !Files.isWritable(Path.of("/tmp"));
-        Path folder = Path.of(readOnly ? "/var/tempo/.libraries" : "/tmp/tempo-libraries");
+        Path folder = Path.of(readOnly ? VOLUME_FOLDER : "/tmp/tempo-libraries");
         try {
             if (clean && Files.exists(folder)) {
                 Training.delete(folder);

@@ -75,6 +75,7 @@ final class EntrypointTest {
                         "JDK_JAVA_OPTIONS", "-Djavax.net.ssl.trustStore='/a b' -javaagent:a.jar");
         assertThat(start(environment, "-health"))
                 .startsWith("inherited: -Djavax.net.ssl.trustStore='/a b'")
+                .contains("-Dtempo.health.folders=/dev/shm:/tmp:/var/tempo/.libraries")
                 .endsWith("io.tempo.app.Main", "-health");
     }
 

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * A command line, read in the way of Go's flags: {@code -name value}, {@code -name=value}, {@code
@@ -30,7 +31,7 @@ record CommandLine(
         String file,
         boolean expandEnvironment,
         LoadedConfig.Mode mode,
-        String healthUrl,
+        Optional<String> healthUrl,
         List<Setting> settings,
         List<ConfigProblem> warnings) {
 
@@ -41,8 +42,6 @@ record CommandLine(
      * @param path of the key
      */
     record Setting(String flag, String path, SchemaNode.Leaf leaf, String value) {}
-
-    private static final String DEFAULT_HEALTH_URL = "http://localhost:3200/ready";
 
     /** Flags that set no key, and whether they are true or false. */
     private static final Map<String, Boolean> OWN =
@@ -69,7 +68,7 @@ record CommandLine(
      */
     static CommandLine parse(List<String> arguments) {
         String file = "";
-        String healthUrl = DEFAULT_HEALTH_URL;
+        Optional<String> healthUrl = Optional.empty();
         boolean expand = false;
         boolean verify = false;
         boolean version = false;
@@ -114,7 +113,7 @@ record CommandLine(
                 case "version" -> version = bool(flag, value);
                 case "help", "h" -> help = bool(flag, value);
                 case "health" -> health = bool(flag, value);
-                case "health.url" -> healthUrl = value;
+                case "health.url" -> healthUrl = Optional.of(value);
                 case "mem-ballast-size-mbs" ->
                         warnings.add(
                                 new ConfigProblem(

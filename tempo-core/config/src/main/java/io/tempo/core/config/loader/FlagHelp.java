@@ -39,7 +39,7 @@ final class FlagHelp {
               -server.allowed-hosts=NAME,NAME the host names under which a proxy shows the server
               -log.level=info                 debug, info, warn or error
               -health                         check whether a running server is ready, and exit
-              -health.url=http://localhost:3200/ready
+              -health.url=http://localhost:3200/ready   (in the image: the container's server)
               -version                        print the version and exit
               -help                           list the commands and exit
             """;

@@ -18,7 +18,7 @@ import java.util.Optional;
  * @param warnings settings that have no effect or are likely mistakes, one line each
  * @param zeroConfig whether no file was given
  * @param expandEnvironment whether files read later are expanded, too
- * @param healthUrl the URL that {@link Mode#HEALTH} probes
+ * @param healthUrl the URL that {@link Mode#HEALTH} probes, if the command line has one
  * @param effective every key with its value, for the status page
  * @param positions where each key was written, by its path
  * @param isConverted whether the file is one of Tempo 2, and was converted in memory
@@ -29,7 +29,7 @@ public record LoadedConfig(
         List<ConfigProblem> warnings,
         boolean zeroConfig,
         boolean expandEnvironment,
-        String healthUrl,
+        Optional<String> healthUrl,
         EffectiveConfig effective,
         Map<String, Position> positions,
         boolean isConverted) {
@@ -44,7 +44,7 @@ public record LoadedConfig(
         VERSION,
         /** Print {@link ConfigLoader#usage}. */
         HELP,
-        /** Probe {@code healthUrl}; exit with 0 if it answers 200, otherwise with 1. */
+        /** Probe a running server; exit with 0 if it answers 200, otherwise with 1. */
         HEALTH
     }
 

@@ -122,8 +122,8 @@ class CommandLineTest {
         assertThat(load("-h").mode()).isEqualTo(LoadedConfig.Mode.HELP);
         LoadedConfig health = load("-health", "-health.url=http://h/ready");
         assertThat(health.mode()).isEqualTo(LoadedConfig.Mode.HEALTH);
-        assertThat(health.healthUrl()).isEqualTo("http://h/ready");
-        assertThat(load("-health").healthUrl()).isEqualTo("http://localhost:3200/ready");
+        assertThat(health.healthUrl()).contains("http://h/ready");
+        assertThat(load("-health").healthUrl()).isEmpty();
     }
 
     @ParameterizedTest
