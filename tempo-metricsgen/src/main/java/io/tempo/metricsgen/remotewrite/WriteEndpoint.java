@@ -10,6 +10,7 @@ import io.tempo.core.client.HttpPoster;
 import io.tempo.core.client.ReceiverUrl;
 import io.tempo.core.client.RequestAuthenticator;
 import io.tempo.core.client.RequestAuthenticators;
+import io.tempo.core.config.ExtraHeaders;
 import io.tempo.core.config.RemoteWriteConfig;
 import io.tempo.core.config.schema.Secret;
 import io.tempo.core.model.TenantId;
@@ -24,7 +25,6 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -39,18 +39,6 @@ final class WriteEndpoint implements AutoCloseable {
 
     private static final String TENANT = "X-Scope-OrgID";
 
-    /** Headers that belong to the protocol. */
-    private static final Set<String> RESERVED =
-            Set.of(
-                    "connection",
-                    "content-encoding",
-                    "content-length",
-                    "content-type",
-                    "host",
-                    "transfer-encoding",
-                    "user-agent",
-                    "x-prometheus-remote-write-version");
-
     private static final int MAX_WORDS = 400;
 
     /** The upper limit on a pause that a receiver asks for. */
@@ -62,6 +50,7 @@ final class WriteEndpoint implements AutoCloseable {
     private final RequestAuthenticator authenticator;
     private final boolean addTenant;
     private final Function<TenantId, Map<String, Secret>> tenantHeaders;
+    private final ExtraHeaderWriter extraHeaders;
     private final HttpPoster transport;
     private final List<RelabelRule> relabelling;
     private final Semaphore requests;
@@ -75,6 +64,7 @@ final class WriteEndpoint implements AutoCloseable {
             List<RelabelRule> relabelling,
             boolean addTenant,
             Function<TenantId, Map<String, Secret>> tenantHeaders,
+            ExtraHeaderWriter extraHeaders,
             HttpPoster transport) {
         this.config = config;
         this.name = name;
@@ -83,6 +73,7 @@ final class WriteEndpoint implements AutoCloseable {
         this.relabelling = relabelling;
         this.addTenant = addTenant;
         this.tenantHeaders = tenantHeaders;
+        this.extraHeaders = extraHeaders;
         this.transport = transport;
         this.requests = new Semaphore(config.queueConfig().maxShards());
     }
@@ -104,7 +95,7 @@ final class WriteEndpoint implements AutoCloseable {
         String key = "metrics_generator.storage.remote_write[" + position + "]";
         ReceiverUrl url = ReceiverUrl.parse(key + ".url", config.url());
         for (String header : config.headers().keySet()) {
-            if (isReserved(header)) {
+            if (ExtraHeaders.belongsToProtocol(header)) {
                 throw new IOException(
                         key + ".headers: " + header + " belongs to the protocol and cannot be set");
             }
@@ -119,6 +110,9 @@ final class WriteEndpoint implements AutoCloseable {
                 relabelling(key, config),
                 addTenant,
                 tenantHeaders,
+                new ExtraHeaderWriter(
+                        key + ".http_headers",
+                        config.httpHeaders().map(ExtraHeaders::usable).orElse(List.of())),
                 new HttpPoster(
                         key, url, config.tlsConfig(), config.proxy(), config.remoteTimeout()));
     }
@@ -139,10 +133,6 @@ final class WriteEndpoint implements AutoCloseable {
                             "%s.write_relabel_configs[%d]".formatted(key, rules.size()), rule));
         }
         return List.copyOf(rules);
-    }
-
-    private static boolean isReserved(String header) {
-        return RESERVED.contains(header.toLowerCase(Locale.ROOT));
     }
 
     /**
@@ -200,10 +190,11 @@ final class WriteEndpoint implements AutoCloseable {
                 .apply(tenant)
                 .forEach(
                         (header, value) -> {
-                            if (!isReserved(header)) {
+                            if (!ExtraHeaders.belongsToProtocol(header)) {
                                 headers.set(header, value.value());
                             }
                         });
+        extraHeaders.addTo(headers);
         headers.set(HttpHeaderNames.CONTENT_ENCODING, "snappy")
                 .set(HttpHeaderNames.CONTENT_TYPE, format.contentType)
                 .set(HttpHeaderNames.USER_AGENT, "tempo/" + BuildInfo.current().version())

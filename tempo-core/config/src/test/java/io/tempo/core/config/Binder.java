@@ -103,6 +103,9 @@ final class Binder {
         if (raw == Secret.class) {
             return new Secret((String) value);
         }
+        if (raw == ExtraHeaders.class) {
+            return ExtraHeaders.of(value);
+        }
         if (raw.isEnum()) {
             return enumValue(raw, (String) value);
         }

@@ -34,12 +34,7 @@ final class ChangedDefaults {
     static List<String> receivers(YamlTree file, boolean isOld) {
         List<String> warnings = new ArrayList<>();
         if (file.get(RECEIVERS) instanceof YamlTree receivers && !receivers.entries.isEmpty()) {
-            var distributor = (SchemaNode.Block) Schema.ROOT.child("distributor");
-            endpoints(
-                    receivers,
-                    (SchemaNode.Block) distributor.child("receivers"),
-                    RECEIVERS,
-                    warnings);
+            endpoints(receivers, receiversSchema(), RECEIVERS, warnings);
         } else if (isOld) {
             warnings.add(
                     RECEIVERS
@@ -50,6 +45,16 @@ final class ChangedDefaults {
                             + " '0.0.0.0:4318'}}}}");
         }
         return warnings;
+    }
+
+    /** Whether any receiver has an endpoint. */
+    static boolean statesAnEndpoint(YamlTree file) {
+        return endpoints(file.get(RECEIVERS), receiversSchema(), RECEIVERS, new ArrayList<>()) > 0;
+    }
+
+    private static SchemaNode.Block receiversSchema() {
+        var distributor = (SchemaNode.Block) Schema.ROOT.child("distributor");
+        return (SchemaNode.Block) distributor.child("receivers");
     }
 
     /** One line for each other key of a file of Tempo 2. */
@@ -90,7 +95,8 @@ final class ChangedDefaults {
         }
     }
 
-    private static void endpoints(
+    /** Warns of each receiver without an endpoint, and counts those with one. */
+    private static int endpoints(
             Object value, SchemaNode.Block schema, String path, List<String> warnings) {
         YamlTree block = value instanceof YamlTree tree ? tree : new YamlTree();
         if (schema.child("endpoint") instanceof SchemaNode.Leaf endpoint) {
@@ -100,14 +106,16 @@ final class ChangedDefaults {
                 warnings.add(
                         "%s has no endpoint, so it listens on %s, where no other container or machine reaches it. Up to Tempo 2.6 it listened on all interfaces, as with endpoint: %s"
                                 .formatted(path, usual, usual.replace("localhost", "0.0.0.0")));
+                return 0;
             }
-            return;
+            return 1;
         }
-        block.entries.forEach(
-                (key, inner) -> {
-                    if (schema.child(key) instanceof SchemaNode.Block child) {
-                        endpoints(inner, child, path + "." + key, warnings);
-                    }
-                });
+        int stated = 0;
+        for (var entry : block.entries.entrySet()) {
+            if (schema.child(entry.getKey()) instanceof SchemaNode.Block child) {
+                stated += endpoints(entry.getValue(), child, path + "." + entry.getKey(), warnings);
+            }
+        }
+        return stated;
     }
 }

@@ -1,6 +1,7 @@
 package io.tempo.core.config.loader;
 
 import io.tempo.core.config.BackendSchedulerConfig;
+import io.tempo.core.config.ExtraHeaders;
 import io.tempo.core.config.schema.ConfigProblem;
 import io.tempo.core.config.schema.Position;
 import io.tempo.core.config.schema.Schema;
@@ -88,6 +89,7 @@ final class Checks {
         String columns = "storage.trace.block.parquet_dedicated_columns";
         limits.dedicatedColumns(sections(columns), columns);
         remoteWrite();
+        extraHeaders();
         overridesStore();
         target();
         logging();
@@ -339,6 +341,18 @@ final class Checks {
     private void tokens() {
         if (flag("auth_enabled") && values.section("auth") == null) {
             warn("auth_enabled", "means multitenancy, and asks for no token. For tokens, set auth.tokens_file (-auth.tokens-file)");
+        }
+    }
+
+    private void extraHeaders() {
+        String key = "metrics_generator.storage.remote_write";
+        List<Section> receivers = sections(key);
+        for (int i = 0; i < receivers.size(); i++) {
+            Object written = receivers.get(i).get("http_headers");
+            if (written != null) {
+                String path = key + "[" + i + "].http_headers";
+                ExtraHeaders.of(written).problems().forEach(problem -> warn(path, problem));
+            }
         }
     }
 

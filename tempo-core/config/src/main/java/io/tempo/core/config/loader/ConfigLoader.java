@@ -372,6 +372,10 @@ public final class ConfigLoader {
     /** Whether to go on without the key's effect would leave open what somebody meant to close. */
     private static boolean protects(ConfigProblem unsupported) {
         String path = unsupported.path();
+        // Neither protects a receiver in Tempo, whose Helm example has the first.
+        if (path.endsWith(".tls.ca_file") || path.endsWith(".tls.reload_interval")) {
+            return false;
+        }
         return (path.startsWith("server.") || path.startsWith("distributor.receivers."))
                 && (path.contains("tls") || path.endsWith(".auth"));
     }

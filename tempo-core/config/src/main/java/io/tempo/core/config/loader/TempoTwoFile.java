@@ -51,8 +51,13 @@ record TempoTwoFile(YamlNode.Mapping root, List<ConfigProblem> warnings) {
                         + " would miss the others' recent spans. For replicas, add peers: {enabled:"
                         + " true}; for a single instance, peers: {enabled: false}");
         }
-        for (String receiver : ChangedDefaults.receivers(after, true)) {
-            refusals.add(receiver + ". A file of Tempo 2 must state the address");
+        List<String> onLocalhost = ChangedDefaults.receivers(after, true);
+        // One endpoint suggests a file for Tempo 2.7 or later, where the others were on localhost
+        // too.
+        if (!ChangedDefaults.statesAnEndpoint(after)) {
+            onLocalhost.forEach(
+                    receiver ->
+                            refusals.add(receiver + ". A file of Tempo 2 must state the address"));
         }
         Position file = new Position(source, 0, 0);
         if (!refusals.isEmpty()) {
@@ -65,6 +70,7 @@ record TempoTwoFile(YamlNode.Mapping root, List<ConfigProblem> warnings) {
                 "this configuration of Tempo 2 is converted in memory. To keep the result, run:"
                         + " tempo config migrate FILE");
         warnings.addAll(converted.get().notes());
+        warnings.addAll(onLocalhost);
         warnings.addAll(ChangedDefaults.others(after));
         warnings.add(
                 "Tempo 2's compactor must have stopped, also that within a monolithic Tempo 2: this"

@@ -49,7 +49,7 @@ final class UnsupportedKeys {
                 case SchemaNode.Leaf leaf -> {
                     // Some defaults follow from what else is written.
                     if (unsupported && !Rendering.same(value, usual) && !leaf.isDefault(value)) {
-                        warn(childPath);
+                        warn(childPath, advice(childPath, section));
                     }
                 }
                 case SchemaNode.Block block -> {
@@ -76,7 +76,7 @@ final class UnsupportedKeys {
         int before = warnings.size();
         visit((Section) value, Section.defaults(block), path, mark);
         if (unsupported && warnings.size() == before) {
-            warn(path);
+            warn(path, "");
         }
     }
 
@@ -87,7 +87,7 @@ final class UnsupportedKeys {
             SchemaNode.Mark mark,
             boolean unsupported) {
         if (unsupported && !items.isEmpty()) {
-            warn(path);
+            warn(path, "");
         } else if (mark != SchemaNode.Mark.UNSUPPORTED) {
             for (int i = 0; i < items.size(); i++) {
                 Section item = (Section) items.get(i);
@@ -96,13 +96,21 @@ final class UnsupportedKeys {
         }
     }
 
-    private void warn(String path) {
-        String advice =
-                path.equals(OLD_LOG) && !positions.containsKey(LOG)
-                        ? ": set " + LOG + ", or the write-ahead log is kept in its default folder,"
-                                + " which may not be on your volume"
-                        : "";
-        warnings.add(
-                new ConfigProblem(positions.get(path), path, "is not supported and has no effect" + advice));
+    private void warn(String path, String advice) {
+        warnings.add(new ConfigProblem(positions.get(path), path, ConfigProblem.NO_EFFECT + advice));
+    }
+
+    private String advice(String path, Section block) {
+        if (path.equals(OLD_LOG) && !positions.containsKey(LOG)) {
+            return ": set " + LOG + ", or the write-ahead log is kept in its default folder,"
+                    + " which may not be on your volume";
+        }
+        if (path.endsWith(".azuread") || path.endsWith(".google_iam")) {
+            return ": samples are sent without these credentials";
+        }
+        if (path.endsWith(".tls.ca_file") && block.text("client_ca_file").isEmpty()) {
+            return ": clients are not verified. To require their certificates, set client_ca_file";
+        }
+        return "";
     }
 }

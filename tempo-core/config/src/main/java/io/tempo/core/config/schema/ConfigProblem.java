@@ -9,6 +9,9 @@ package io.tempo.core.config.schema;
  */
 public record ConfigProblem(Position position, String path, String message) {
 
+    /** The message for a key of Tempo that does nothing here. */
+    public static final String NO_EFFECT = "is not supported and has no effect";
+
     /** {@code file:line:column: path: message}, the parts that there are. */
     @Override
     public String toString() {

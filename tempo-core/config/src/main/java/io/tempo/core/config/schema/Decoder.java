@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -14,6 +15,9 @@ public final class Decoder {
 
     private static final Map<String, String> MISSPELLED =
             Map.of("storage.trace.s3.force_path_style", "write forcepathstyle");
+
+    /** Tempo's newest keys. Its manual does not give their block yet, so any may have them. */
+    private static final Set<String> NEWER_KEYS = Set.of("blocklist_polling", "read_lookback_period");
 
     /** Smaller numbers without a unit were not meant as bytes or nanoseconds. */
     private static final long LEAST_BARE_BYTES = 1 << 20;
@@ -47,6 +51,10 @@ public final class Decoder {
         for (YamlNode.Entry entry : written.entries()) {
             String keyPath = path.isEmpty() ? entry.key() : path + "." + entry.key();
             SchemaNode child = into.schema().child(entry.key());
+            if (child == null && NEWER_KEYS.contains(entry.key())) {
+                warnings.add(new ConfigProblem(entry.position(), keyPath, ConfigProblem.NO_EFFECT));
+                continue;
+            }
             switch (child) {
                 case null ->
                         problems.add(

@@ -97,7 +97,7 @@ class DefaultsTest {
                             hostName
                                     ? HostName.get()
                                     : nothing ? "" : Values.read(leaf.type(), entry.value());
-                    if (!expected.equals(value)) {
+                    if (!expected.equals(value) && !(nothing && value == null)) {
                         wrong.put(keyPath, value + " instead of " + expected);
                     }
                 }

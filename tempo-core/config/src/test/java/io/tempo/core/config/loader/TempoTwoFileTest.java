@@ -156,6 +156,9 @@ final class TempoTwoFileTest {
                     distributor: {receivers: {otlp: {protocols: }}} | 0.0.0.0:4317
                     distributor: {receivers: {otlp: {protocols: {http: }}}} | endpoint: 0.0.0.0:4318
                     distributor: {receivers: {zipkin: }} | endpoint: 0.0.0.0:9411
+                    distributor: {receivers: {zipkin: {endpoint: ''}, otlp: {protocols: {http: }}}} | endpoint: 0.0.0.0:4318
+                    distributor: {receivers: {opencensus: {endpoint: ':55678'}, zipkin: }} | endpoint: 0.0.0.0:9411
+                    distributor: {receivers: {kafka: {brokers: [a:1]}, zipkin: }} | endpoint: 0.0.0.0:9411
                     """)
     void receiversWithoutAnAddressAreRefused(String line, String advice) {
         assertThatThrownBy(() -> load(OLD + line)).hasMessageContaining(advice);
@@ -210,5 +213,29 @@ final class TempoTwoFileTest {
                         .formatted(key, value);
         assertThat(load(yaml).warnings().toString())
                 .contains("has no effect: backend_worker.compaction." + key);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    otlp: {protocols: {grpc: {endpoint: ':4317'}}}, zipkin: | zipkin
+                    otlp: {protocols: {grpc: {endpoint: 'tempo:4317'}, http: }} | otlp.protocols.http
+                    zipkin: {endpoint: ':9411'}, otlp: {protocols: {grpc: {}}} | otlp.protocols.grpc
+                    otlp/a: {protocols: {grpc: {endpoint: ':1'}}}, zipkin: {} | zipkin
+                    """)
+    void receiverBesideOneWithAnEndpointStaysOnLocalhost(String receivers, String unreachable)
+            throws IOException {
+        LoadedConfig loaded = load(OLD + "distributor: {receivers: {%s }}".formatted(receivers));
+        assertThat(loaded.warnings())
+                .filteredOn(warning -> warning.message().contains("has no endpoint"))
+                .singleElement()
+                .asString()
+                .contains(
+                        "receivers."
+                                + unreachable
+                                + " has no endpoint, so it listens on localhost:",
+                        "no other container or machine reaches it");
     }
 }
