@@ -15,6 +15,9 @@ public final class ReadProgress {
     /** Where the log ended so long ago may count as where it ends now. */
     private static final long FRESH_MILLIS = 5_000;
 
+    /** No response takes this long, so a greater difference means that the clock was set back. */
+    private static final long LATE_MILLIS = 5_000;
+
     private static final long NEVER = Long.MIN_VALUE;
 
     private long position = NEVER;
@@ -54,7 +57,7 @@ public final class ReadProgress {
      * @param asked when it was asked
      */
     public synchronized void ended(long endOffset, long asked) {
-        if (asked < endAsked) {
+        if (asked < endAsked && endAsked - asked <= LATE_MILLIS) {
             return; // an answer that took its time
         }
         end = endOffset;
@@ -74,10 +77,7 @@ public final class ReadProgress {
 
     /** No record that has not been read is older than this; zero if there was none just now. */
     public synchronized Duration lag(long now) {
-        if (position != NEVER
-                && end != NEVER
-                && position >= end
-                && now - endAsked <= FRESH_MILLIS) {
+        if (position != NEVER && isFresh(now) && position >= end) {
             return Duration.ZERO;
         }
         // Something may be missing, whatever the clocks of those say who wrote the records.
@@ -85,8 +85,18 @@ public final class ReadProgress {
         return Duration.ofMillis(since == NEVER ? now : Math.max(1, now - since));
     }
 
-    /** How old the last record is that was read; zero if there are no more. */
+    private boolean isFresh(long now) {
+        return end != NEVER && Math.abs(now - endAsked) <= FRESH_MILLIS;
+    }
+
+    /**
+     * How old the last record is that was read; zero if there are no more. While Kafka does not tell
+     * where the log ends, it is the {@link #lag}.
+     */
     public synchronized Duration behind(long now) {
+        if (!isFresh(now) && Math.max(readUntil, lastRecord) != NEVER) {
+            return lag(now);
+        }
         if (backlog() == 0) {
             return Duration.ZERO;
         }

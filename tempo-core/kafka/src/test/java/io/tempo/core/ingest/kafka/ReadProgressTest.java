@@ -54,6 +54,24 @@ class ReadProgressTest {
         progress.begin(0);
         progress.ended(0, NOW);
         assertThat(progress.lag(NOW + 60_000)).isEqualTo(Duration.ofSeconds(60));
+        assertThat(progress.behind(NOW + 60_000)).isEqualTo(Duration.ofSeconds(60));
+    }
+
+    @Test
+    void anIdlePartitionIsNotBehind() {
+        progress.begin(0);
+        progress.read(10, NOW - 3_600_000);
+        progress.ended(10, NOW);
+        assertThat(progress.behind(NOW + 1_000)).isZero();
+    }
+
+    @Test
+    void endsCountAfterTheClockWasSetBack() {
+        progress.begin(0);
+        progress.ended(0, NOW);
+        progress.ended(5, NOW - 3_600_000);
+        assertThat(progress.backlog()).isEqualTo(5);
+        assertThat(progress.lag(NOW - 3_600_000)).isPositive();
     }
 
     @Test

@@ -11,6 +11,8 @@ import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.clients.consumer.OffsetCommitCallback;
 import org.apache.kafka.clients.consumer.RetriableCommitFailedException;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Metric;
+import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
@@ -117,6 +119,11 @@ final class SimulatedConsumer implements SimulatedClient {
                     woken = true;
                     time.changed();
                 });
+    }
+
+    /** There are no connections to measure. */
+    public Map<MetricName, Metric> metrics() {
+        return Map.of();
     }
 
     // ---- partitions ----

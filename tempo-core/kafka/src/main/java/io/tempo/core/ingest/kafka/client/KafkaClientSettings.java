@@ -26,6 +26,15 @@ import java.util.Optional;
  */
 public final class KafkaClientSettings {
 
+    /**
+     * A consumer replaces a connection on which a request has been pending for this long. That is
+     * well within the shortest session. {@link RequestTimeout} raises it for slow links.
+     */
+    private static final int CONSUMER_REQUEST_MILLIS = 10_000;
+
+    /** Likewise for admin clients, whose responses are small. */
+    private static final int ADMIN_REQUEST_MILLIS = 5_000;
+
     private KafkaClientSettings() {}
 
     /**
@@ -122,7 +131,10 @@ public final class KafkaClientSettings {
                 CommonClientConfigs.METADATA_RECOVERY_STRATEGY_CONFIG,
                 MetadataRecoveryStrategy.NONE.name);
         int millis = (int) atLeast(answerTime, 100);
-        settings.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, millis);
+        // Leaves time to repeat the request on a new connection, or at another broker.
+        settings.put(
+                AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG,
+                Math.max(Math.min(millis, ADMIN_REQUEST_MILLIS), millis / 3));
         settings.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, millis);
         return settings;
     }
@@ -133,16 +145,27 @@ public final class KafkaClientSettings {
      * @throws IllegalArgumentException as {@link #of}
      */
     public static Map<String, Object> reader(IngestConfig.Kafka kafka, String group) {
-        Map<String, Object> settings = of(kafka);
+        Map<String, Object> settings = consumer(kafka);
         setGroup(settings, group);
+        if (!kafka.clientRack().isEmpty()) {
+            settings.put(ConsumerConfig.CLIENT_RACK_CONFIG, kafka.clientRack());
+        }
+        return settings;
+    }
+
+    /**
+     * Settings of a consumer of the span log without a group, to be added to.
+     *
+     * @throws IllegalArgumentException as {@link #of}
+     */
+    public static Map<String, Object> consumer(IngestConfig.Kafka kafka) {
+        Map<String, Object> settings = of(kafka);
+        settings.put(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, CONSUMER_REQUEST_MILLIS);
         settings.put(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
         settings.put(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
         settings.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
         settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
         settings.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
-        if (!kafka.clientRack().isEmpty()) {
-            settings.put(ConsumerConfig.CLIENT_RACK_CONFIG, kafka.clientRack());
-        }
         return settings;
     }
 

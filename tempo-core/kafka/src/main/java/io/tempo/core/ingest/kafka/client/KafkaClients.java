@@ -17,8 +17,10 @@ import java.util.Map;
 public interface KafkaClients {
 
     /** Clients that connect to brokers. */
-    KafkaClients REAL =
-            new KafkaClients() {
+    KafkaClients REAL = new RenewingClients(direct(), System::currentTimeMillis);
+
+    private static KafkaClients direct() {
+        return new KafkaClients() {
                 @Override
                 public Consumer<byte[], byte[]> consumer(Map<String, Object> settings) {
                     return new KafkaConsumer<>(settings);
@@ -39,6 +41,7 @@ public List<String> unreachableBrokers(Map<String, Object> settings) {
 return UnreachableBrokers.find(settings);
 }
             };
+    }
 
     Consumer<byte[], byte[]> consumer(Map<String, Object> settings);
 

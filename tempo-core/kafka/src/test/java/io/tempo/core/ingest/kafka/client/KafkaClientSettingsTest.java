@@ -11,6 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 
 class KafkaClientSettingsTest {
 
@@ -37,6 +38,16 @@ class KafkaClientSettingsTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("ingest.kafka.tls_")
                 .hasMessageContaining("junk.pem");
+    }
+
+    @Test
+    void deadConnectionsAreGivenUpInTimeForAnotherAttempt() {
+        IngestConfig.Kafka kafka = ConfigLoader.fromYaml("").ingest().kafka();
+        assertThat(KafkaClientSettings.reader(kafka, "group"))
+                .containsEntry("request.timeout.ms", 10_000);
+        assertThat(KafkaClientSettings.admin(kafka, Duration.ofSeconds(15)))
+                .containsEntry("request.timeout.ms", 5_000)
+                .containsEntry("default.api.timeout.ms", 15_000);
     }
 
     @Test
