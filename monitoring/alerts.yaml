@@ -31,6 +31,13 @@ groups:
         labels: {severity: info}
         annotations:
           summary: "Attributes of tenant {{ $labels.tenant }} are truncated"
+      - alert: TempoKafkaUnreachable
+        expr: >-
+          tempo_ingest_kafka_up == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use Kafka"
       - alert: TempoKafkaWritesFailing
         expr: >-
           sum by (job, reason) (rate(tempo_distributor_produce_failures_total[5m])) > 0

@@ -152,7 +152,8 @@ metadata:
 spec:
   # For live-stores: one of both zones together.
   maxUnavailable: 1
-  unhealthyPodEvictionPolicy: AlwaysAllow
+  {{- /* Without Kafka, all live-stores are unready. They still serve queries, but could not replay after an eviction. */}}
+  unhealthyPodEvictionPolicy: {{ eq . "live-store" | ternary "IfHealthyBudget" "AlwaysAllow" }}
   selector:
     matchLabels: {{- include "tempo.selector" (list $ .) | nindent 6 }}
 {{- end }}

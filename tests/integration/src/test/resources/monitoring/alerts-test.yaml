@@ -16,6 +16,8 @@ tests:
       - {series: 'tempo_receiver_accepted_spans{job="t"}', values: 0x180}
       - {series: 'tempo_receiver_refused_spans{job="t"}', values: 0+5x180}
       - {series: 'tempo_live_store_ready{job="t", instance="0"}', values: 1x180}
+      - {series: 'tempo_ingest_kafka_up{job="t", instance="0"}', values: 1x178 0x2}
+      - {series: 'tempo_ingest_kafka_up{job="t", instance="2"}', values: 1x170 0x10}
       - {series: 'tempo_ingest_group_partition_lag_seconds{job="t", instance="0", group="a"}', values: 5x180}
       - {series: 'tempo_block_builder_ticks_total{job="t", instance="2"}', values: 0x180}
       - {series: 'tempo_ingest_group_partition_lag_seconds{job="t", instance="2", group="b"}', values: 1000x180}
@@ -29,6 +31,7 @@ tests:
         eval_time: 3h
         exp_samples:
           - {labels: '{alertname="TempoAnswersPartial"}', value: 1}
+          - {labels: '{alertname="TempoKafkaUnreachable"}', value: 1}
           - {labels: '{alertname="TempoPeerMissing"}', value: 1}
           - {labels: '{alertname="TempoPeerTakeoverFailing"}', value: 1}
           - {labels: '{alertname="TempoPeerSpansLost"}', value: 1}

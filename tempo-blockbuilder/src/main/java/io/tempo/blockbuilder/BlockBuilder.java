@@ -2,6 +2,7 @@ package io.tempo.blockbuilder;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.Config;
+import io.tempo.core.ingest.kafka.KafkaUpGauge;
 import io.tempo.core.ingest.kafka.PartitionLag;
 import io.tempo.core.ingest.kafka.SpanLogAdmin;
 import io.tempo.core.ingest.kafka.SpanLogReader;
@@ -107,6 +108,7 @@ public final class BlockBuilder implements AutoCloseable {
         this.clock = clock;
         this.admin = new SpanLogAdmin(settings.kafka(), clients);
         this.thread = new SpanLogThread("block-builder", settings.kafka(), admin, new Work());
+        KafkaUpGauge.register(registry, () -> thread.problem().isEmpty());
     }
 
     /**

@@ -2,6 +2,7 @@ package io.tempo.app.status;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.core.ingest.kafka.KafkaUpGauge;
 import io.tempo.core.ingest.kafka.LiveStoreMember;
 import io.tempo.core.ingest.kafka.PartitionOwners;
 
@@ -15,6 +16,7 @@ public final class RingMetrics {
     private RingMetrics() {}
 
     public static void bind(PartitionOwners owners, MeterRegistry metrics) {
+        KafkaUpGauge.register(metrics, () -> owners.unreadyReason().isEmpty());
         Supplier<Stream<List<LiveStoreMember>>> partitions =
                 () -> owners.ownership().owners().stream();
         Gauge.builder(

@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.Tags;
 import io.tempo.core.config.Config;
 import io.tempo.core.ingest.kafka.ConsumerGroups;
 import io.tempo.core.ingest.kafka.HeldOffset;
+import io.tempo.core.ingest.kafka.KafkaUpGauge;
 import io.tempo.core.ingest.kafka.LiveStoreStatus;
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.PartitionLag;
@@ -136,7 +137,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         this.clock = clock;
         this.nanoTime = nanoTime;
         this.clients = clients;
-        this.admin = new SpanLogAdmin(settings.kafka(), clients);
+        this.admin = new SpanLogAdmin(settings.kafka(), clients, nanoTime);
         this.watch = new LogWatch(settings, admin, clock);
         this.catchUp = new CatchUp(settings, clock, registry);
         this.lag = new PartitionLag(settings.group(), registry);
@@ -154,6 +155,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         this.unreadableBatches = dropped(registry, "unreadable_batch");
         this.deletedRecords = dropped(registry, "deleted");
         this.thread = new SpanLogThread("live-store-poll", settings.kafka(), admin, new Work());
+        KafkaUpGauge.register(registry, () -> thread.problem().isEmpty());
         this.upkeep =
                 new PeriodicTask(
                         "live-store-upkeep",

@@ -83,15 +83,22 @@ final class LogWatch {
 
     // ---- offsets ----
 
-    /** Asks where partitions end, and tells them. A partition without a leader delays no other. */
+    /**
+     * Asks where partitions end, and tells them. A partition without a leader delays no other. If no
+     * leader responds, it checks whether any broker does, which decides about readiness.
+     */
     void askEnds(Collection<LogPartition> partitions) throws InterruptedException {
         long asked = clock.millis();
         Map<Integer, LogPartition> byNumber = new ConcurrentHashMap<>();
         partitions.forEach(partition -> byNumber.put(partition.number(), partition));
         try {
-            admin.tellEnds(
-                    byNumber.keySet(),
-                    (partition, end) -> byNumber.get(partition).progress().ended(end, asked));
+            boolean responded =
+                    admin.tellEnds(
+                            byNumber.keySet(),
+                            (partition, end) -> byNumber.get(partition).progress().ended(end, asked));
+            if (!responded) {
+                admin.askTopic();
+            }
         } catch (KafkaException e) {
             LOG.debug("Cannot fetch the end offsets of partitions", e);
         }

@@ -9,6 +9,7 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.BlocksKnown;
 import io.tempo.core.ingest.kafka.SpanLogTick;
+import io.tempo.core.ingest.kafka.client.KafkaClients;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.RecentPartitions.NotOwnedException;
@@ -71,6 +72,10 @@ final class KafkaKit implements AutoCloseable {
     final List<Set<SpanKey>> written = new ArrayList<>();
 
     final SimulatedKafka broker = SimulatedKafka.threaded();
+
+    /** Of the live-stores that are started from now on. */
+    KafkaClients clients = broker;
+
     private final Path directory;
     private final Admin admin;
     private final Producer<byte[], byte[]> producer;
@@ -294,7 +299,7 @@ final class KafkaKit implements AutoCloseable {
                                 Duration.ofMillis(100),
                                 afterBlocks),
                         new SectionStores(settings, policy, clock, registry),
-                        broker,
+                        clients,
                         clock,
                         () -> Duration.ofMillis(broker.clock().millis()).toNanos(),
                         registry);

@@ -4,8 +4,10 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.Config;
+import io.tempo.core.ingest.kafka.KafkaUpGauge;
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.PartitionLag;
+import io.tempo.core.ingest.kafka.ReadProgress;
 import io.tempo.core.ingest.kafka.RepeatedRecords;
 import io.tempo.core.ingest.kafka.SpanLogAdmin;
 import io.tempo.core.ingest.kafka.SpanLogDecoder;
@@ -38,6 +40,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 
 /**
  * Feeds the span log to the generator, as a member of a consumer group. All spans of a trace are in
@@ -98,7 +101,7 @@ public final class LogReader implements AutoCloseable {
      */
     public LogReader(
             Config config, MetricsGenerator generator, Clock clock, MeterRegistry registry) {
-        this(LogReaderSettings.of(config), generator, KafkaClients.REAL, clock, registry);
+        this(LogReaderSettings.of(config), generator, KafkaClients.REAL, clock, System::nanoTime, registry);
     }
 
     LogReader(
@@ -106,14 +109,16 @@ public final class LogReader implements AutoCloseable {
             MetricsGenerator generator,
             KafkaClients clients,
             Clock clock,
+            LongSupplier nanoTime,
             MeterRegistry registry) {
         settings.consumer(); // fail now, not in the background
         this.settings = settings;
         this.generator = generator;
         this.clients = clients;
         this.clock = clock;
-        admin = new SpanLogAdmin(settings.kafka(), clients);
+        admin = new SpanLogAdmin(settings.kafka(), clients, nanoTime);
         thread = new SpanLogThread("metrics-generator", settings.kafka(), admin, new Work());
+        KafkaUpGauge.register(registry, () -> thread.problem().isEmpty());
         unreadableRecords =
                 new UnreadableRecords(
                         dropped(registry, "decoding_failed"), dropped(registry, "invalid_tenant"));
@@ -346,22 +351,20 @@ public final class LogReader implements AutoCloseable {
 
     private void tellLag() throws InterruptedException {
         long asked = clock.millis();
+        Map<Integer, Long> ends = Map.of();
         try {
-            admin.ends(partitions.keySet().stream().map(LogPartition::number).toList())
-                    .forEach((number, end) -> tellLag(number, end, asked));
+            ends = admin.ends(partitions.keySet().stream().map(LogPartition::number).toList());
         } catch (KafkaException e) {
             log.debug("Cannot fetch the end offsets of partitions", e);
         }
-    }
-
-    private void tellLag(int number, long end, long asked) {
         for (LogPartition partition : partitions.keySet()) {
-            if (partition.number() == number && partition.progress().position() >= 0) {
-                partition.progress().ended(end, asked);
-                lag.update(
-                        number,
-                        end - partition.progress().position(),
-                        partition.progress().behind(asked));
+            ReadProgress progress = partition.progress();
+            Long end = ends.get(partition.number());
+            if (end != null) {
+                progress.ended(end, asked);
+            }
+            if (progress.position() >= 0 && progress.end() >= 0) {
+                lag.update(partition.number(), progress.backlog(), progress.behind(asked));
             }
         }
     }

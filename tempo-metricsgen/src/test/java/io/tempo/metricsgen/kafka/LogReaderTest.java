@@ -5,6 +5,7 @@ import static io.opentelemetry.proto.trace.v1.Span.SpanKind.SPAN_KIND_SERVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
@@ -90,7 +91,12 @@ class LogReaderTest {
                             meters);
             reader =
                     new LogReader(
-                            LogReaderSettings.of(config), generator, kafka, kafka.clock(), meters);
+                            LogReaderSettings.of(config),
+                            generator,
+                            kafka,
+                            kafka.clock(),
+                            () -> Duration.ofMillis(kafka.clock().millis()).toNanos(),
+                            meters);
             reader.start();
         }
 
@@ -123,6 +129,32 @@ class LogReaderTest {
             spans.trace(++traces).span(SPAN_KIND_SERVER, 1, 0, "GET /", 1);
         }
         sink.push(TENANT, spans.batch());
+    }
+
+    @Test
+    void aGeneratorWithoutKafkaSaysSoAndResumes() throws Exception {
+        try (Reading reading = new Reading("a", "")) {
+            send(10);
+            Eventually.until("it has all", () -> reading.calls() == 10);
+            Gauge up = reading.meters.get("tempo_ingest_kafka_up").gauge();
+
+            kafka.kill();
+            Eventually.until(
+                    "it notices",
+                    () -> {
+                        kafka.advance(Duration.ofSeconds(1));
+                        return up.value() == 0;
+                    });
+            assertThat(reading.reader.unreadyReason().orElseThrow()).contains("no broker is reachable");
+
+            kafka.start();
+            Eventually.until(
+                    "it resumes",
+                    () -> {
+                        kafka.advance(Duration.ofSeconds(1));
+                        return up.value() == 1 && reading.reader.unreadyReason().isEmpty();
+                    });
+        }
     }
 
     @Test

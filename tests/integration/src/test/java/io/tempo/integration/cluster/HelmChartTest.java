@@ -128,6 +128,16 @@ class HelmChartTest {
     }
 
     @Test
+    void aDrainEvictsNoLiveStoreWhileAllAreUnready() throws Exception {
+        String policy = "/spec/unhealthyPodEvictionPolicy";
+        renderComponents("");
+        assertThat(objects.get("PodDisruptionBudget/t-live-store").at(policy).asText())
+                .isEqualTo("IfHealthyBudget");
+        assertThat(objects.get("PodDisruptionBudget/t-querier").at(policy).asText())
+                .isEqualTo("AlwaysAllow");
+    }
+
+    @Test
     void aZoneRestartsTogetherOnlyWhileAnotherAnswers() throws Exception {
         String together = "/spec/updateStrategy/rollingUpdate/maxUnavailable";
         renderComponents("");

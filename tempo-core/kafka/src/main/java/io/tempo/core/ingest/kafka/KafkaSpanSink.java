@@ -86,6 +86,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
         answerMillis = ProducerSettings.deliveryMillis(kafka) + ANSWER_GRACE_MILLIS;
         metrics = new ProduceMetrics(registry, bufferedBytes::get);
         connection = new KafkaConnection(clients, kafka, maxBufferedBytes);
+        KafkaUpGauge.register(registry, () -> connection.unreadyReason() == null);
     }
 
     /** Why no push can succeed now; null if brokers and topic answer, as far as is known. */

@@ -18,6 +18,9 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.DisconnectException;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.RetriableException;
 
@@ -32,6 +35,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
 
 /**
  * Queries Kafka about the span log: its topic, the offsets of partitions, and its consumer groups.
@@ -40,22 +44,38 @@ import java.util.concurrent.TimeoutException;
  */
 public final class SpanLogAdmin implements AutoCloseable {
 
+    private static final String NO_BROKER = "no broker is reachable";
+
     private static final Duration ANSWER = Duration.ofSeconds(15);
-    private static final Duration OFFSETS = Duration.ofSeconds(3);
+
+    /** For requests that are repeated periodically, while other work waits. */
+    private static final Duration POLLED = Duration.ofSeconds(3);
 
     /** How long a partition's leader is waited for, while the other partitions wait too. */
     private static final int LEADER_MILLIS = 2_000;
 
     private final IngestConfig.Kafka kafka;
     private final KafkaClients clients;
+    private final BrokerContact contact;
     private Admin admin;
     private boolean closed;
     private volatile SpanLogTopic topic;
 
     /** Connects on first use. */
     public SpanLogAdmin(IngestConfig.Kafka kafka, KafkaClients clients) {
+        this(kafka, clients, System::nanoTime);
+    }
+
+    /** The same with another clock, as {@link System#nanoTime}. */
+    public SpanLogAdmin(IngestConfig.Kafka kafka, KafkaClients clients, LongSupplier nanoTime) {
         this.kafka = kafka;
         this.clients = clients;
+        this.contact = new BrokerContact(String.join(",", kafka.address()), nanoTime);
+    }
+
+    /** Why the recent requests have reached no broker; empty if one has. Does not block. */
+    Optional<String> lostContact() {
+        return contact.problem();
     }
 
     /** Receives the offsets of partitions as they arrive. */
@@ -70,7 +90,12 @@ public final class SpanLogAdmin implements AutoCloseable {
             throw new KafkaException("the admin client is closed");
         }
         if (admin == null) {
-            admin = clients.admin(KafkaClientSettings.admin(kafka, ANSWER));
+            try {
+                admin = clients.admin(KafkaClientSettings.admin(kafka, ANSWER));
+            } catch (KafkaException e) {
+                contact.failed(SpanLogTopic.describe(e.getCause() == null ? e : e.getCause()));
+                throw e;
+            }
         }
         return admin;
     }
@@ -104,6 +129,7 @@ public final class SpanLogAdmin implements AutoCloseable {
         try {
             SpanLogTopic found = question.ask(admin(), kafka);
             topic = found;
+            contact.responded();
             return found;
         } catch (ExecutionException e) {
             renew();
@@ -148,8 +174,10 @@ public final class SpanLogAdmin implements AutoCloseable {
     /**
      * As {@link #ends}, but reports each offset as soon as it is known, on any thread: a partition
      * without a leader delays no other.
+     *
+     * @return whether any leader has responded
      */
-    public void tellEnds(Collection<Integer> partitions, Offsets answers)
+    public boolean tellEnds(Collection<Integer> partitions, Offsets answers)
             throws InterruptedException {
         Map<TopicPartition, KafkaFuture<Long>> asked = ask(partitions, OffsetSpec.latest());
         for (Map.Entry<TopicPartition, KafkaFuture<Long>> partition : asked.entrySet()) {
@@ -164,7 +192,7 @@ public final class SpanLogAdmin implements AutoCloseable {
                                         }
                                     });
         }
-        collect(asked);
+        return !collect(asked).isEmpty();
     }
 
     private Map<TopicPartition, KafkaFuture<Long>> ask(
@@ -197,6 +225,7 @@ public final class SpanLogAdmin implements AutoCloseable {
                 found.put(
                         partition.getKey().partition(),
                         partition.getValue().get(ANSWER.toMillis(), TimeUnit.MILLISECONDS));
+                contact.responded();
             } catch (TimeoutException e) {
                 throw noAnswer(e);
             } catch (ExecutionException e) {
@@ -220,7 +249,7 @@ public final class SpanLogAdmin implements AutoCloseable {
             committed =
                     get(
                             admin().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata(),
-                            OFFSETS);
+                            POLLED);
         } catch (GroupIdNotFoundException e) {
             return Map.of();
         }
@@ -236,17 +265,18 @@ public final class SpanLogAdmin implements AutoCloseable {
 
     /** The members of a group; empty if there is no such group. */
     public Collection<MemberDescription> members(String group) throws InterruptedException {
-        return describe(group).map(ConsumerGroupDescription::members).orElse(List.of());
+        return describe(group, ANSWER).map(ConsumerGroupDescription::members).orElse(List.of());
     }
 
-    private Optional<ConsumerGroupDescription> describe(String group) throws InterruptedException {
+    private Optional<ConsumerGroupDescription> describe(String group, Duration most)
+            throws InterruptedException {
         try {
             return Optional.of(
                     get(
                             admin().describeConsumerGroups(List.of(group))
                                     .describedGroups()
                                     .get(group),
-                            ANSWER));
+                            most));
         } catch (GroupIdNotFoundException e) {
             return Optional.empty();
         }
@@ -257,7 +287,7 @@ public final class SpanLogAdmin implements AutoCloseable {
      * group.
      */
     Set<Integer> ownerless(String group) throws InterruptedException {
-        ConsumerGroupDescription described = describe(group).orElse(null);
+        ConsumerGroupDescription described = describe(group, POLLED).orElse(null);
         if (described == null || described.groupState() != GroupState.STABLE) {
             return Set.of();
         }
@@ -291,7 +321,9 @@ public final class SpanLogAdmin implements AutoCloseable {
 
     private <T> T get(KafkaFuture<T> answer, Duration most) throws InterruptedException {
         try {
-            return answer.get(most.toMillis(), TimeUnit.MILLISECONDS);
+            T response = answer.get(most.toMillis(), TimeUnit.MILLISECONDS);
+            contact.responded();
+            return response;
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RetriableException) {
                 renew();
@@ -308,11 +340,19 @@ public final class SpanLogAdmin implements AutoCloseable {
         String reason =
                 topic == null
                         ? AdminSession.explainTimeout(clients, kafka)
-                        : "no broker is reachable";
+                        : NO_BROKER;
+        contact.failed(reason);
         return new org.apache.kafka.common.errors.TimeoutException(reason, e);
     }
 
-    private static KafkaException failure(ExecutionException e) {
+    private KafkaException failure(ExecutionException e) {
+        switch (e.getCause()) {
+            case org.apache.kafka.common.errors.TimeoutException _, DisconnectException _ ->
+                    contact.failed(NO_BROKER);
+            case AuthenticationException refused -> contact.failed(SpanLogTopic.describe(refused));
+            case ApiException _ -> contact.responded();
+            default -> {}
+        }
         return e.getCause() instanceof KafkaException known
                 ? known
                 : new KafkaException(e.getCause());

@@ -80,9 +80,13 @@ public final class SpanLogThread implements AutoCloseable {
         problem = null;
     }
 
-    /** Why the span log is not read; empty if it is. */
+    /**
+     * Why the span log is not read; empty if it is. A consumer waits for lost brokers without an
+     * error, so this also reports that the admin client reaches none.
+     */
     public Optional<String> problem() {
-        String reason = problem;
+        String own = problem;
+        String reason = own == null ? admin.lostContact().orElse(null) : own;
         return reason == null
                 ? Optional.empty()
                 : Optional.of(

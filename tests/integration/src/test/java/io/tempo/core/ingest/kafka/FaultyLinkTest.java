@@ -18,6 +18,7 @@ import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
@@ -76,6 +77,17 @@ final class FaultyLinkTest implements ConsumerRebalanceListener {
         }
     }
 
+    /** A lost connection can make the group's leader begin a rebalance. */
+    private static boolean commits(Consumer<?, ?> consumer) {
+        try {
+            consumer.commitSync();
+            return true;
+        } catch (RebalanceInProgressException e) {
+            assertThat(consumer.poll(Duration.ofMillis(100))).isEmpty();
+            return false;
+        }
+    }
+
     @Override
     public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
         assigned.addAll(partitions);
@@ -103,7 +115,7 @@ final class FaultyLinkTest implements ConsumerRebalanceListener {
             writeAndRead("dead-link", 10, consumer);
             link.forgetConnections();
             writeAndRead("dead-link", 10, consumer);
-            consumer.commitSync();
+            Eventually.until("the coordinator responds", () -> commits(consumer));
             assertThat(offsets).containsExactly(0L, 1L);
             assertThat(assigned).hasSize(1);
         }

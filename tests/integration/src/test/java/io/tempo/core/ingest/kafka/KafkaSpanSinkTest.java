@@ -276,6 +276,7 @@ class KafkaSpanSinkTest extends SpanSinkKit<SimulatedKafka> {
             try {
                 until(() -> sink.unreadyReason() != null);
                 assertThat(sink.unreadyReason()).contains("topic gone");
+                assertThat(registry.get("tempo_ingest_kafka_up").gauge().value()).isZero();
             } finally {
                 broker.start();
             }
