@@ -29,6 +29,12 @@ final class OwnedPartition {
     private long cycle = UNKNOWN_CYCLE;
     private long endOffset;
 
+    /** Epoch of the leader who told {@link #endOffset}; empty if not known. */
+    private Optional<Integer> endEpoch = Optional.empty();
+
+    /** It has gone back in a truncated log, and the checkpoint or the commit does not say so yet. */
+    private boolean rewound;
+
     /** The records before the next section; empty until they have been read. */
     private Optional<RepeatedRecords> repeats = Optional.empty();
 
@@ -141,6 +147,24 @@ final class OwnedPartition {
         }
     }
 
+    /** Notes the epoch of the current leader; returns whether that is a new one. */
+    boolean ledBy(Optional<Integer> epoch) {
+        if (epoch.equals(endEpoch)) {
+            return false;
+        }
+        endEpoch = epoch;
+        idleEnd = -1; // it may have other records at these offsets
+        return true;
+    }
+
+    boolean isRewound() {
+        return rewound;
+    }
+
+    void rewound(boolean unrecorded) {
+        rewound = unrecorded;
+    }
+
     /** Its leader did not say where it ends; gives when it is asked again. */
     Duration silent(long nowMillis) {
         silent = true;
@@ -241,6 +265,7 @@ final class OwnedPartition {
         cycle = latestCycle;
         dueMillis = Long.MIN_VALUE;
         flags = Optional.of(note);
+        rewound = false;
         sections++;
         lastSection = when;
         lastCommit = when;
@@ -256,6 +281,7 @@ final class OwnedPartition {
         dueMillis = Long.MIN_VALUE;
         idleEnd = -1;
         times = since;
+        rewound = false;
         succeeded();
     }
 

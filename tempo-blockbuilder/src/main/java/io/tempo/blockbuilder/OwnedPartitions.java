@@ -4,6 +4,7 @@ import io.tempo.core.ingest.kafka.BlocksKnown;
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.PartitionCheckpoint;
 import io.tempo.core.ingest.kafka.PartitionLag;
+import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.ingest.kafka.SectionCommit;
 import io.tempo.core.ingest.kafka.SpanLogAdmin;
 import io.tempo.core.ingest.kafka.SpanLogListener;
@@ -43,9 +44,6 @@ import java.util.function.Predicate;
 final class OwnedPartitions implements SpanLogListener, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(OwnedPartitions.class);
-
-    /** How long it may take to compare epochs. */
-    private static final Duration COMPARE = Duration.ofSeconds(5);
 
     private final BlockBuilderSettings settings;
     private final SpanLogReader reader;
@@ -162,6 +160,11 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
         idle(Duration.ZERO);
         if (!owned.isEmpty()) {
             askLeaders();
+            for (OwnedPartition partition : all()) {
+                if (partition.isRewound() && partition.log().isOwned()) {
+                    recordRewind(partition);
+                }
+            }
         }
         if (settings.partitions().isEmpty()) {
             reader.lookForOwners(settings.group());
@@ -204,9 +207,10 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
             }
         }
         // Asked after that: what somebody else has just committed may lie beyond an older end.
-        Map<Integer, Long> ends = admin.ends(numbers(asked, OwnedPartition::isBegun));
+        Map<Integer, OffsetAndMetadata> ends =
+                admin.endsWithEpochs(numbers(asked, OwnedPartition::isBegun));
         for (OwnedPartition partition : asked) {
-            Long end = ends.get(partition.number());
+            OffsetAndMetadata end = ends.get(partition.number());
             if (end != null) {
                 ends(partition, end);
                 continue;
@@ -251,9 +255,7 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
         partition.checkpoint(checkpoint);
         OffsetAndMetadata committed = reader.committed(partition.log());
         // Without topic ids, the checkpoint may be of a topic that was deleted since.
-        if (checkpoint == null
-                || admin.topic().equals(Uuid.ZERO_UUID)
-                || !checkpoint.topicId().equals(admin.topic().toString())) {
+        if (checkpoint == null || !checkpoint.isOf(admin.topic())) {
             return committed;
         }
         boolean usable =
@@ -261,7 +263,7 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
                         && SectionCommit.parse(number, committed)
                                 .map(note -> !SpanLogTopic.differ(note.topic(), admin.topic()))
                                 .orElse(true);
-        if (checkpoint.offset() <= (usable ? committed.offset() : 0)) {
+        if (!checkpoint.isAfter(usable ? committed : new OffsetAndMetadata(0))) {
             return committed;
         }
         LOG.warn(
@@ -273,7 +275,7 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
                 settings.group(),
                 usable ? committed.offset() : "nothing",
                 PartitionCheckpoint.key(topic, number));
-        OffsetAndMetadata resumed = new OffsetAndMetadata(checkpoint.offset());
+        OffsetAndMetadata resumed = checkpoint.position();
         reader.commit(partition.log(), resumed); // live-stores follow the group's offsets
         return resumed;
     }
@@ -283,11 +285,14 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
         long offset = partition.nextOffset();
         PartitionCheckpoint now =
                 new PartitionCheckpoint(
-                        admin.topic().toString(), offset, Math.max(offset, idleEnd));
+                        admin.topic().toString(),
+                        offset,
+                        Math.max(offset, idleEnd),
+                        partition.position().leaderEpoch());
         PartitionCheckpoint stored = partition.checkpoint();
         if (stored == null
                 || !stored.topicId().equals(now.topicId())
-                || stored.offset() != offset
+                || !stored.position().equals(now.position())
                 || stored.idleEnd() < now.idleEnd()) {
             now.write(objects, settings.kafka().topic(), partition.number());
             partition.checkpoint(now);
@@ -320,8 +325,7 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
     private void begin(OwnedPartition partition) throws IOException, InterruptedException {
         int number = partition.number();
         OffsetAndMetadata committed = committed(partition);
-        Optional<SectionCommit> note =
-                committed == null ? Optional.empty() : SectionCommit.parse(number, committed);
+        Optional<SectionCommit> note = note(partition, committed);
         boolean ofAnother = note.isPresent() && SpanLogTopic.differ(note.get().topic(), admin.topic());
         boolean fromCommit = committed != null && !ofAnother;
         Optional<OffsetAndMetadata> found =
@@ -369,57 +373,126 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
     }
 
     /** Takes note of where a partition ends, and of records that are gone. */
-    private void ends(OwnedPartition partition, long end) throws InterruptedException {
-        partition.endOffset(end);
-        if (end >= partition.nextOffset() || isTruncated(partition)) {
+    private void ends(OwnedPartition partition, OffsetAndMetadata end) throws InterruptedException {
+        partition.endOffset(end.offset());
+        boolean hasNewLeader = partition.ledBy(end.leaderEpoch());
+        long next = partition.nextOffset();
+        boolean mayDiverge = hasNewLeader && partition.position().leaderEpoch().isPresent();
+        // In a longer log, the next fetch compares the epochs.
+        if (end.offset() > next || (end.offset() == next && !mayDiverge)) {
             return;
         }
-        OffsetAndMetadata committed = reader.committed(partition.log());
-        boolean ofThis =
-                committed != null
-                        && SectionCommit.parse(partition.number(), committed)
-                                .map(note -> note.topic().equals(admin.topic()))
-                                .orElse(false)
-                        && !admin.topic().equals(Uuid.ZERO_UUID);
-        // Records that Kafka has lost were in blocks. From the beginning they would be made anew,
-        // also those that have been compacted and deleted.
-        Optional<Long> from = ofThis ? Optional.of(end) : beginning(partition);
+        OffsetAndMetadata intact = reader.intactUpTo(partition.log(), partition.position());
+        if (intact.offset() >= next) {
+            return;
+        }
+        if (intact.leaderEpoch().isPresent()) {
+            rewind(partition, intact);
+        } else if (!resumeWithoutEpoch(partition, intact.offset())) {
+            readOtherTopic(partition, intact.offset());
+        }
+    }
+
+    /**
+     * Resumes in a log that has lost records, where no epoch tells from which offset on. Reading
+     * from the beginning would duplicate spans that were compacted, and restore redacted ones.
+     *
+     * @param end of the log
+     * @return false if nothing shows that any blocks were built from this log
+     */
+    private boolean resumeWithoutEpoch(OwnedPartition partition, long end) {
+        long inBlocks = partition.nextOffset();
+        PartitionCheckpoint checkpoint = partition.checkpoint();
+        if (!isCommitOfThisLog(partition)) {
+            if (checkpoint == null || !checkpoint.isOf(admin.topic())) {
+                return false;
+            }
+            inBlocks = Math.min(inBlocks, checkpoint.offset());
+        }
+        rewind(partition, new OffsetAndMetadata(Math.min(inBlocks, end)));
+        return true;
+    }
+
+    private boolean isCommitOfThisLog(OwnedPartition partition) {
+        SectionCommit note = note(partition, reader.committed(partition.log())).orElse(null);
+        if (note == null || SpanLogTopic.differ(note.topic(), admin.topic())) {
+            return false;
+        }
+        if (note.topic().equals(admin.topic()) && !note.topic().equals(Uuid.ZERO_UUID)) {
+            return true;
+        }
+        // Without topic ids: a recreated topic would have no record as old as the committed section.
+        TopicPartition name = partition.log().topicPartition();
+        long later = reader.times().firstSince(name, note.section().firstMillis() + 1);
+        return later > reader.times().begin(name);
+    }
+
+    private static Optional<SectionCommit> note(OwnedPartition partition, OffsetAndMetadata commit) {
+        return commit == null ? Optional.empty() : SectionCommit.parse(partition.number(), commit);
+    }
+
+    private void readOtherTopic(OwnedPartition partition, long end) throws InterruptedException {
+        Optional<Long> from = beginning(partition);
         if (from.isEmpty()) {
             return; // there is nothing to read, and it is asked again
         }
         long next = from.get();
         LOG.error(
-                "the next section of partition {} should begin at offset {}, but the "
-                        + "log ends at {}: {}; resuming at offset {}",
+                "the next section of partition {} should begin at offset {}, but the log ends at {}:"
+                        + " the committed offset belongs to another topic; resuming at offset {}",
                 partition.number(),
                 partition.nextOffset(),
                 end,
-                ofThis
-                        ? "the brokers have lost records, and records written since may"
-                                  + " be missing from blocks"
-                        : "the committed offset belongs to another topic",
                 next);
-        partition.ignored(committed);
+        partition.ignored(reader.committed(partition.log()));
         partition.reset(new OffsetAndMetadata(next), times(next, Optional.empty()));
+    }
+
+    /** Makes the next section begin at a position of a truncated log, at most at the former one. */
+    private void rewind(OwnedPartition partition, OffsetAndMetadata to) {
+        LOG.error(
+                "the brokers have lost records of partition {}, which is in blocks up to offset {};"
+                        + " resuming at offset {}{}",
+                partition.number(),
+                partition.nextOffset(),
+                to.offset(),
+                to.leaderEpoch().isPresent()
+                        ? ", where the log was truncated"
+                        : ". No leader epoch tells where the loss begins, so records that were"
+                                + " written since may be missing from blocks");
         reader.release(partition.log());
+        partition.ignored(reader.committed(partition.log()));
+        partition.reset(to, times(to.offset(), Optional.empty()));
+        partition.rewound(true);
     }
 
     /**
-     * Tries to read beyond the end of a log, for which Kafka compares epochs first. If it tells
-     * where the log has become another, the next section begins there.
-     *
-     * @return false if it only tells that there is no such offset
+     * Moves the checkpoint and the commit back. Until then, live-stores and redactions take new
+     * records for stored ones, and without an epoch the next owner would skip them.
      */
-    private boolean isTruncated(OwnedPartition partition) throws InterruptedException {
+    private void recordRewind(OwnedPartition partition) throws InterruptedException {
+        long offset = partition.nextOffset();
         try {
-            reader.release(partition.log());
-            reader.read(partition.log(), partition.position());
-            reader.poll(COMPARE);
-            return true; // as it seems it has grown, or no answer came: it is looked at again
-        } catch (LogTruncationException e) {
-            return truncated(partition, e);
-        } catch (OffsetOutOfRangeException e) {
-            return false;
+            if (!reader.isSameTopic()) {
+                return;
+            }
+            checkpoint(partition, offset);
+            // The former note names flags that may be left over.
+            Section none = new Section(partition.number(), offset, 0);
+            SectionCommit note =
+                    note(partition, reader.committed(partition.log()))
+                            .filter(former -> !SpanLogTopic.differ(former.topic(), admin.topic()))
+                            .orElse(new SectionCommit(admin.topic(), none, Optional.of(List.of())));
+            reader.commit(
+                    partition.log(),
+                    new OffsetAndMetadata(offset, partition.position().leaderEpoch(), note.encode()));
+            partition.rewound(false);
+        } catch (IOException | CommitFailedException | RebalanceInProgressException e) {
+            LOG.warn(
+                    "cannot record that partition {} resumes at offset {}, will retry: {}",
+                    partition.number(),
+                    offset,
+                    e.getMessage());
         }
     }
 
@@ -455,23 +528,17 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
         if (diverges == null) {
             return outOfRange(partition);
         }
-        reader.release(partition.log());
-        if (diverges.offset() >= partition.nextOffset()) {
-            return true; // none of what was lost is in blocks: the section is read again
+        if (diverges.offset() < partition.nextOffset()) {
+            rewind(partition, diverges);
+        } else {
+            // None of what was lost is in blocks: the section is read again.
+            reader.release(partition.log());
         }
-        LOG.error(
-                "partition {} was truncated at offset {}, but is in blocks up to offset"
-                        + " {}; resuming at the truncation point",
-                partition.number(),
-                diverges.offset(),
-                partition.nextOffset());
-        partition.ignored(reader.committed(partition.log()));
-        partition.reset(diverges, times(diverges.offset(), Optional.empty()));
         return true;
     }
 
     /**
-     * Goes to where the log begins now, which does not have the next section any more.
+     * Resumes after Kafka has deleted the beginning of the log, or has lost its end.
      *
      * @return false if Kafka does not tell where that is
      */
@@ -481,6 +548,15 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
             return false;
         }
         long first = beginning.get();
+        if (first <= partition.nextOffset()) {
+            Long end = admin.ends(Set.of(partition.number())).get(partition.number());
+            if (end == null) {
+                return false;
+            }
+            if (resumeWithoutEpoch(partition, end)) {
+                return true;
+            }
+        }
         countLoss(partition, partition.nextOffset(), first);
         partition.reset(new OffsetAndMetadata(first), times(first, Optional.empty()));
         reader.release(partition.log());
@@ -520,7 +596,7 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
         } else if (!recreated) {
             return;
         }
-        partition.checkpoint(new PartitionCheckpoint(topicId, from, first));
+        partition.checkpoint(new PartitionCheckpoint(topicId, from, first, Optional.empty()));
         try {
             partition.checkpoint().write(objects, settings.kafka().topic(), partition.number());
         } catch (IOException e) {

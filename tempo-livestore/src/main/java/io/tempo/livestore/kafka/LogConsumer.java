@@ -167,10 +167,11 @@ final class LogConsumer implements SpanLogListener {
                 new ReplayStart.Window(
                         now.minus(settings.window()).toEpochMilli(),
                         now.minus(HeldSections.LONGEST).toEpochMilli());
-        ReplayStart.InBlocks inBlocks = watch.blocksNow(which.partition());
-        long released = Math.min(heldBefore, inBlocks.offset());
+        long released;
         ReplayStart start;
         try {
+            ReplayStart.InBlocks inBlocks = watch.blocksNow(partition.log(), reader);
+            released = Math.min(heldBefore, inBlocks.offset());
             start =
                     ReplayStart.find(
                             reader.times(),

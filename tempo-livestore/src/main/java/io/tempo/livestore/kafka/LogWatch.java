@@ -6,6 +6,7 @@ import io.tempo.core.ingest.kafka.HeldOffset;
 import io.tempo.core.ingest.kafka.LogPartition;
 import io.tempo.core.ingest.kafka.SectionCommit;
 import io.tempo.core.ingest.kafka.SpanLogAdmin;
+import io.tempo.core.ingest.kafka.SpanLogReader;
 import io.tempo.core.ingest.kafka.SpanLogTopic;
 
 import org.apache.kafka.clients.admin.MemberDescription;
@@ -39,6 +40,12 @@ final class LogWatch {
 
     /** What block-builders have committed of each partition; null if that is not known. */
     private volatile Map<Integer, OffsetAndMetadata> inBlocks;
+
+    /** The commits that lie beyond records that Kafka has lost. */
+    private final Map<Integer, Truncation> truncations = new ConcurrentHashMap<>();
+
+    /** Of the records before {@code commit}, only those before {@code intact} are in blocks. */
+    private record Truncation(OffsetAndMetadata commit, OffsetAndMetadata intact) {}
 
     /** What Kafka does not allow to ask; null if it does. */
     private volatile String forbidden;
@@ -175,19 +182,32 @@ final class LogWatch {
             return OptionalLong.empty();
         }
         OffsetAndMetadata committed = ofTopic(partition, known);
-        return OptionalLong.of(committed == null ? 0 : committed.offset());
+        return OptionalLong.of(committed == null ? 0 : storedOffset(partition, committed));
+    }
+
+    private long storedOffset(int partition, OffsetAndMetadata committed) {
+        Truncation truncation = truncations.get(partition);
+        return truncation != null && truncation.commit().equals(committed)
+                ? truncation.intact().offset()
+                : committed.offset();
     }
 
     /**
      * The same, and which of these blocks queries may not know; for who has had an answer to {@link
-     * #askInBlocks}.
+     * #askInBlocks}. It checks the commit against the log, since Kafka reuses the offsets of records
+     * that it has lost, and block-builders may not have noticed yet.
      */
-    ReplayStart.InBlocks blocksNow(int partition) {
+    ReplayStart.InBlocks blocksNow(LogPartition log, SpanLogReader reader) {
+        int partition = log.number();
         OffsetAndMetadata committed = ofTopic(partition, inBlocks);
         if (committed == null) {
             return ReplayStart.InBlocks.NOTHING;
         }
-        long offset = committed.offset();
+        OffsetAndMetadata intact = reader.intactUpTo(log, committed);
+        if (intact.offset() < committed.offset()) {
+            truncations.put(partition, new Truncation(committed, intact));
+        }
+        long offset = storedOffset(partition, committed);
         long unknownFrom =
                 BlocksKnown.parse(committed.metadata())
                         .map(

@@ -168,7 +168,7 @@ final class KafkaKit implements AutoCloseable {
         committed(partition, new OffsetAndMetadata(offset, "section=0 " + known.encode()));
     }
 
-    private void committed(int partition, OffsetAndMetadata offset) throws Exception {
+    void committed(int partition, OffsetAndMetadata offset) throws Exception {
         admin.alterConsumerGroupOffsets(
                         "block-builder", Map.of(new TopicPartition(topic, partition), offset))
                 .all()

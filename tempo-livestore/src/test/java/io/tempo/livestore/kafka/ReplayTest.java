@@ -14,13 +14,17 @@ import io.tempo.core.ingest.kafka.BlocksKnown;
 import io.tempo.core.ingest.kafka.HeldOffset;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.testing.kafka.SimulatedKafka;
 import io.tempo.livestore.LiveStoreKit;
 import io.tempo.livestore.Requests;
 import io.tempo.livestore.TenantPolicy;
 
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -95,6 +99,37 @@ class ReplayTest {
             kit.written.get(0).clear();
             kit.write(0, 2, 3, kit.now());
             kit.awaitAll(kit.start("live-store-0", ""), 0);
+        }
+    }
+
+    /** No block-builder has noticed the loss, so their commit is beyond the new records. */
+    @ParameterizedTest
+    @CsvSource({"true, true, 1", "true, true, 5", "false, true, 5", "true, false, 0"})
+    void afterAPowerFailureNewRecordsAreReadAndReleasedOnesAreNot(
+            boolean restarts, boolean hasEpoch, int newRecords) throws Exception {
+        try (KafkaKit kit = kit("power-%s-%s-%d".formatted(restarts, hasEpoch, newRecords), 1)) {
+            kit.write(0, 1, 3, kit.now());
+            SimulatedKafka.Flushed flushed = kit.broker.flush(kit.topic);
+            kit.write(0, 2, 3, kit.now());
+            kit.write(0, 3, 3, kit.now());
+            long end = kit.tick(0, kit.now().plusSeconds(2));
+            kit.committed(0, new OffsetAndMetadata(end, hasEpoch ? Optional.of(0) : Optional.empty(), ""));
+            KafkaLiveStore store = kit.start("live-store-0", "", "  complete_block_timeout: 2s");
+            kit.await("the release", () -> held(kit).filter(held -> held.offset() == end).isPresent());
+            if (restarts) {
+                kit.kill(store);
+            }
+
+            kit.broker.losePower(flushed, /* losesCommits= */ false);
+            kit.written.get(0).clear();
+            for (int i = 0; i < newRecords; i++) {
+                kit.write(0, 10 + i, 3, kit.now());
+            }
+            KafkaLiveStore reader = restarts ? kit.start("live-store-0", "") : store;
+            kit.await("the new start", () -> held(kit).orElseThrow().offset() == 1);
+            kit.write(0, 20, 3, kit.now());
+
+            kit.awaitAll(reader, 0);
         }
     }
 

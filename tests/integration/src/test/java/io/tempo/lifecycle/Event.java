@@ -72,6 +72,7 @@ enum Event {
     PAUSE_SCHEDULER(1, model -> model.faults.pauseScheduler(), MICROSERVICES),
     PAUSE_LIVE_STORE(2, model -> model.faults.pauseLiveStore(), MICROSERVICES),
     CHANGE_PARTITIONS(2, model -> model.faults.changePartitions(), MICROSERVICES),
+    TRUNCATE_LOG(2, model -> model.faults.truncateLog(), MICROSERVICES),
     CHANGE_BROKER_VERSION(1, model -> model.faults.upgradeOrDowngradeBroker(), MICROSERVICES),
 
     QUERY(12, model -> model.query(model.someTenant(), false).checkSome(3)),

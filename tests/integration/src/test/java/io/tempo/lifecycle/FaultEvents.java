@@ -1,7 +1,11 @@
 package io.tempo.lifecycle;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.common.util.concurrent.Futures;
 
+import io.tempo.core.ingest.kafka.PartitionCheckpoint;
+import io.tempo.core.testing.kafka.SimulatedKafka;
 import io.tempo.simulation.Deployment;
 import io.tempo.simulation.Disk;
 import io.tempo.simulation.Machine;
@@ -26,6 +30,7 @@ final class FaultEvents {
     private final Model model;
     private Optional<Disk.Snapshot> snapshot = Optional.empty();
     private int partitions = 4;
+    private boolean hasHiddenTopicIds;
 
     FaultEvents(Model model) {
         this.model = model;
@@ -211,7 +216,67 @@ final class FaultEvents {
         model.run(3);
     }
 
+    /**
+     * The broker loses power, and with it records that are in blocks already, so the oracle loses
+     * nothing. New records get their offsets.
+     */
+    void truncateLog() {
+        SimulatedKafka kafka = model.simulation.kafka();
+        // Without topic ids, no checkpoint makes up for lost commits.
+        boolean losesCommits = !hasHiddenTopicIds && model.random.nextInt(4) > 0;
+        boolean hasEpochs = !losesCommits || model.random.nextBoolean();
+        model.deployment.processes().forEach(SimulatedProcess::resume);
+        model.clocks.correct();
+        model.store.awaitRepairs();
+        model.topic.awaitConsumed();
+        model.senders.push();
+        SimulatedKafka.Flushed flushed = kafka.flush(Deployment.SPAN_LOG);
+        model.senders.send(model.senders.newRequests(TENANT, 12));
+        model.senders.sendLateSpansBefore(Instant.MAX);
+        model.flush();
+        // Live-stores lose these spans too, so the block lists must have them.
+        model.runFor(Duration.ofMinutes(16));
+        model.senders.retryNoEarlierRequest();
+
+        List<String> builders = names("block-builder");
+        boolean buildersAreDown = !hasEpochs || model.random.nextBoolean();
+        if (buildersAreDown) {
+            builders.forEach(model.deployment::kill);
+        }
+        kafka.losePower(flushed, losesCommits);
+        if (hasEpochs) {
+            model.senders.send(model.senders.newRequests(TENANT, model.pick(List.of(1, 12, 30))));
+        } else {
+            removeEpochsFromCheckpoints();
+        }
+        kill(model.pick(names("live-store")));
+        if (buildersAreDown) {
+            builders.forEach(this::startAgain);
+        }
+        model.run(4);
+        model.senders.push();
+        model.query(TENANT, false).checkSome(2);
+    }
+
+    private List<String> names(String target) {
+        return model.deployment.processes(target).stream().map(SimulatedProcess::name).toList();
+    }
+
+    /** As release 0.11 wrote them. */
+    private void removeEpochsFromCheckpoints() {
+        for (int partition = 0; partition < partitions; partition++) {
+            String key = PartitionCheckpoint.key(Deployment.SPAN_LOG, partition);
+            if (model.exists(key)) {
+                String json = new String(model.read(key), UTF_8);
+                byte[] former = json.replaceFirst(",\"leaderEpoch\":\\d+", "").getBytes(UTF_8);
+                model.deployment.storage().write(key, former);
+            }
+        }
+    }
+
     void upgradeOrDowngradeBroker() {
-        model.simulation.kafka().reportTopicIds(model.random.nextBoolean());
+        boolean reportsIds = model.random.nextBoolean();
+        hasHiddenTopicIds |= !reportsIds;
+        model.simulation.kafka().reportTopicIds(reportsIds);
     }
 }

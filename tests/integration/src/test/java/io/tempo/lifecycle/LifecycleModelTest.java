@@ -26,6 +26,8 @@ import static io.tempo.lifecycle.Mechanism.REFUSED_REQUESTS;
 import static io.tempo.lifecycle.Mechanism.REMOVED_DUPLICATES;
 import static io.tempo.lifecycle.Mechanism.RESTART_WITH_BACKLOG;
 import static io.tempo.lifecycle.Mechanism.RESTORED_BLOCKS;
+import static io.tempo.lifecycle.Mechanism.RESUMED_AT_TRUNCATION;
+import static io.tempo.lifecycle.Mechanism.RESUMED_WITHOUT_EPOCH;
 import static io.tempo.lifecycle.Mechanism.RETRY_AFTER_REDACTION;
 import static io.tempo.lifecycle.Mechanism.RETRY_AFTER_RESTART;
 import static io.tempo.lifecycle.Mechanism.RETRY_OF_REDACTED_SPANS;
@@ -123,6 +125,7 @@ class LifecycleModelTest {
                 "MICROSERVICES,3,CHANGE_PARTITIONS,REBALANCE,CHANGE_BROKER_VERSION,PAUSE_SCHEDULER,"
                         + "PAUSE_LIVE_STORE,PAUSE_BLOCK_BUILDER:1,CHECK_AT_REST",
                 WAIT_FOR_LIVE_STORE);
+        check("MICROSERVICES,4096,TRUNCATE_LOG:1,CHECK_AT_REST", RESUMED_AT_TRUNCATION);
 
         assertThat(runner.coverage.happened()).contains(Event.values());
     }
@@ -244,6 +247,17 @@ class LifecycleModelTest {
                 "MICROSERVICES,4096,PAUSE_LIVE_STORE:4096,AWAIT_REDACTIONS",
                 WAIT_FOR_LIVE_STORE,
                 FINISHED_REDACTIONS);
+    }
+
+    @Test
+    @FullSuite
+    void truncatedLogLosesNoLaterSpansAndRestoresNoRedactedOnes() throws IOException {
+        check(
+                "MICROSERVICES,4096,PUSH:1,RUN_MINUTES,REDACT_BY_ID:1,AWAIT_REDACTIONS,"
+                        + "TRUNCATE_LOG:1,TRUNCATE_LOG:2,TRUNCATE_LOG:3,TRUNCATE_LOG:4,CHECK_AT_REST",
+                FINISHED_REDACTIONS,
+                RESUMED_AT_TRUNCATION,
+                RESUMED_WITHOUT_EPOCH);
     }
 
     @Test

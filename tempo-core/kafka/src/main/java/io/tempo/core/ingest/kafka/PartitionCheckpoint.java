@@ -9,6 +9,7 @@ import io.tempo.core.json.Json;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectStore;
 
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.Uuid;
 
 import java.io.IOException;
@@ -20,13 +21,16 @@ import java.util.Optional;
  * <p>Kafka's committed offsets belong to a consumer group. Without this record, a new group name or
  * forgotten offsets would turn old records into blocks again, which duplicates spans and restores
  * redacted ones. Stored as {@code span-log.<topic>.<partition>.json}: {@code {"topicId": …,
- * "offset": …, "idleEnd": …}}.
+ * "offset": …, "idleEnd": …, "leaderEpoch": …}}.
  *
  * @param topicId tells the topic from a later one of the same name
  * @param offset the first record of the next section
  * @param idleEnd the records from {@code offset} up to this offset have no spans
+ * @param leaderEpoch of the record before {@code offset}. From it Kafka tells whether it has lost
+ *     records since, whose offsets it reuses. Versions up to 0.11 and some brokers give none
  */
-public record PartitionCheckpoint(String topicId, long offset, long idleEnd) {
+public record PartitionCheckpoint(
+        String topicId, long offset, long idleEnd, Optional<Integer> leaderEpoch) {
 
     /** The key of a partition's checkpoint. It is not in a folder, which would be a tenant. */
     public static String key(String topic, int partition) {
@@ -59,7 +63,10 @@ public record PartitionCheckpoint(String topicId, long offset, long idleEnd) {
                 new PartitionCheckpoint(
                         json.get("topicId").asText(),
                         json.get("offset").asLong(),
-                        json.path("idleEnd").asLong()));
+                        json.path("idleEnd").asLong(),
+                        Optional.of(json.path("leaderEpoch"))
+                                .filter(JsonNode::isInt)
+                                .map(JsonNode::asInt)));
     }
 
     /** Replaces the checkpoint of a partition. */
@@ -70,7 +77,24 @@ public record PartitionCheckpoint(String topicId, long offset, long idleEnd) {
                         .put("topicId", topicId)
                         .put("offset", offset)
                         .put("idleEnd", idleEnd);
+        leaderEpoch.ifPresent(epoch -> json.put("leaderEpoch", epoch));
         objects.put(key(topic, partition), Json.MAPPER.writeValueAsBytes(json));
+    }
+
+    /** Where reading resumes. */
+    public OffsetAndMetadata position() {
+        return new OffsetAndMetadata(offset, leaderEpoch, "");
+    }
+
+    /** Whether this is later than a commit. After a truncation, a later offset can be the lower. */
+    public boolean isAfter(OffsetAndMetadata commit) {
+        int epoch = leaderEpoch.orElse(-1);
+        return offset > commit.offset() || commit.leaderEpoch().filter(of -> of < epoch).isPresent();
+    }
+
+    /** Whether this is known to be of a topic. Brokers without topic ids never prove that. */
+    public boolean isOf(Uuid topic) {
+        return SpanLogTopic.isKnown(topic) && topicId.equals(topic.toString());
     }
 
     /** As {@link SpanLogTopic#differ}. */

@@ -1,5 +1,7 @@
 package io.tempo.core.ingest.kafka;
 
+import com.google.common.collect.Maps;
+
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
@@ -162,13 +164,20 @@ public final class SpanLogAdmin implements AutoCloseable {
      * are left out.
      */
     public Map<Integer, Long> ends(Collection<Integer> partitions) throws InterruptedException {
+        return Maps.transformValues(endsWithEpochs(partitions), OffsetAndMetadata::offset);
+    }
+
+    /** As {@link #ends}, with the epochs of the current leaders where the brokers report them. */
+    public Map<Integer, OffsetAndMetadata> endsWithEpochs(Collection<Integer> partitions)
+            throws InterruptedException {
         return collect(ask(partitions, OffsetSpec.latest()));
     }
 
     /** Offsets of the first records that have not been deleted; else as {@link #ends}. */
     public Map<Integer, Long> beginnings(Collection<Integer> partitions)
             throws InterruptedException {
-        return collect(ask(partitions, OffsetSpec.earliest()));
+        return Maps.transformValues(
+                collect(ask(partitions, OffsetSpec.earliest())), OffsetAndMetadata::offset);
     }
 
     /**
@@ -179,23 +188,23 @@ public final class SpanLogAdmin implements AutoCloseable {
      */
     public boolean tellEnds(Collection<Integer> partitions, Offsets answers)
             throws InterruptedException {
-        Map<TopicPartition, KafkaFuture<Long>> asked = ask(partitions, OffsetSpec.latest());
-        for (Map.Entry<TopicPartition, KafkaFuture<Long>> partition : asked.entrySet()) {
+        Map<TopicPartition, KafkaFuture<OffsetAndMetadata>> asked = ask(partitions, OffsetSpec.latest());
+        for (Map.Entry<TopicPartition, KafkaFuture<OffsetAndMetadata>> partition : asked.entrySet()) {
             int number = partition.getKey().partition();
-            KafkaFuture<Long> _ =
+            KafkaFuture<OffsetAndMetadata> _ =
                     partition
                             .getValue()
                             .whenComplete(
                                     (end, failure) -> {
                                         if (failure == null) {
-                                            answers.accept(number, end);
+                                            answers.accept(number, end.offset());
                                         }
                                     });
         }
         return !collect(asked).isEmpty();
     }
 
-    private Map<TopicPartition, KafkaFuture<Long>> ask(
+    private Map<TopicPartition, KafkaFuture<OffsetAndMetadata>> ask(
             Collection<Integer> partitions, OffsetSpec spec) {
         if (partitions.isEmpty()) {
             return Map.of();
@@ -204,7 +213,7 @@ public final class SpanLogAdmin implements AutoCloseable {
         partitions.forEach(p -> asked.put(new TopicPartition(kafka.topic(), p), spec));
         ListOffsetsResult answers =
                 admin().listOffsets(asked, new ListOffsetsOptions().timeoutMs(LEADER_MILLIS));
-        Map<TopicPartition, KafkaFuture<Long>> offsets = new HashMap<>();
+        Map<TopicPartition, KafkaFuture<OffsetAndMetadata>> offsets = new HashMap<>();
         asked.keySet()
                 .forEach(
                         p ->
@@ -212,15 +221,18 @@ public final class SpanLogAdmin implements AutoCloseable {
                                         p,
                                         answers.partitionResult(p)
                                                 .thenApply(
-                                                        ListOffsetsResult.ListOffsetsResultInfo
-                                                                ::offset)));
+                                                        SpanLogAdmin::withEpoch)));
         return offsets;
     }
 
-    private Map<Integer, Long> collect(Map<TopicPartition, KafkaFuture<Long>> asked)
+    private static OffsetAndMetadata withEpoch(ListOffsetsResult.ListOffsetsResultInfo found) {
+        return new OffsetAndMetadata(found.offset(), found.leaderEpoch(), "");
+    }
+
+    private Map<Integer, OffsetAndMetadata> collect(Map<TopicPartition, KafkaFuture<OffsetAndMetadata>> asked)
             throws InterruptedException {
-        Map<Integer, Long> found = new HashMap<>();
-        for (Map.Entry<TopicPartition, KafkaFuture<Long>> partition : asked.entrySet()) {
+        Map<Integer, OffsetAndMetadata> found = new HashMap<>();
+        for (Map.Entry<TopicPartition, KafkaFuture<OffsetAndMetadata>> partition : asked.entrySet()) {
             try {
                 found.put(
                         partition.getKey().partition(),

@@ -11,6 +11,7 @@ import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.LogTruncationException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.KafkaException;
@@ -19,6 +20,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -347,6 +349,40 @@ public final class SpanLogReader implements AutoCloseable {
         TopicPartition name = partition.topicPartition();
         return partition.isEmpty()
                 && consumer.position(name) >= consumer.endOffsets(Set.of(name)).get(name);
+    }
+
+    /**
+     * Checks whether Kafka has lost records before a position, as after a power failure, and stops
+     * reading the partition. Queries Kafka.
+     *
+     * @param position with the leader epoch of the record before it, if that is known
+     * @return the position itself if no loss is known; else where the log diverges, with an epoch;
+     *     or, if epochs do not tell, the earlier end of the log, without one
+     */
+    public OffsetAndMetadata intactUpTo(LogPartition partition, OffsetAndMetadata position) {
+        TopicPartition name = partition.topicPartition();
+        release(partition);
+        // First, because the consumer compares epochs only once it knows the leader.
+        long end = times.end(name);
+        Optional<OffsetAndMetadata> divergence =
+                position.leaderEpoch().isPresent() ? divergence(partition, position) : Optional.empty();
+        return divergence.orElse(end < position.offset() ? new OffsetAndMetadata(end) : position);
+    }
+
+    private Optional<OffsetAndMetadata> divergence(LogPartition partition, OffsetAndMetadata position) {
+        TopicPartition name = partition.topicPartition();
+        try {
+            consumer.seek(name, position);
+            consumer.position(name);
+            return Optional.empty();
+        } catch (LogTruncationException e) {
+            if (!e.partitions().contains(name)) {
+                throw new TimeoutException("another partition was truncated, and is handled first", e);
+            }
+            return Optional.ofNullable(e.divergentOffsets().get(name));
+        } finally {
+            flow.empty(partition);
+        }
     }
 
     /** The offset after the last record taken, and after any control records that follow it. */

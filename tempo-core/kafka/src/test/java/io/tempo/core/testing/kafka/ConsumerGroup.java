@@ -1,5 +1,7 @@
 package io.tempo.core.testing.kafka;
 
+import com.google.common.collect.Maps;
+
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Assignment;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.GroupSubscription;
@@ -312,6 +314,12 @@ final class ConsumerGroup {
         offsets.putAll(committed);
         committed.keySet().forEach(p -> commitMillis.put(p, cluster.time.millis()));
         cluster.time.changed();
+    }
+
+    /** Loses the later commits of a topic. */
+    void restore(String topic, Map<TopicPartition, OffsetAndMetadata> earlier) {
+        forget(topic);
+        store(Maps.filterKeys(earlier, partition -> partition.topic().equals(topic)));
     }
 
     /** Removes the offsets of a deleted topic. */

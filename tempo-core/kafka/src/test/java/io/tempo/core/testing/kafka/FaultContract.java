@@ -97,6 +97,20 @@ abstract class FaultContract extends KafkaContract {
                                     assertThat(e.divergentOffsets().get(partition).offset())
                                             .isEqualTo(6));
         }
+        Consumer<byte[], byte[]> asks = consumer();
+        asks.assign(List.of(partition));
+        asks.pause(List.of(partition));
+        asks.endOffsets(List.of(partition));
+        asks.seek(partition, new OffsetAndMetadata(7, Optional.of(0), ""));
+        assertThatThrownBy(() -> asks.position(partition))
+                .isInstanceOfSatisfying(
+                        LogTruncationException.class,
+                        e ->
+                                assertThat(e.divergentOffsets())
+                                        .containsEntry(
+                                                partition, new OffsetAndMetadata(6, Optional.of(0), "")));
+        asks.seek(partition, new OffsetAndMetadata(6, Optional.of(0), ""));
+        assertThat(asks.position(partition)).isEqualTo(6);
         begins.seek(partition, 9);
         assertThatThrownBy(() -> read(begins, 1))
                 .isExactlyInstanceOf(OffsetOutOfRangeException.class);

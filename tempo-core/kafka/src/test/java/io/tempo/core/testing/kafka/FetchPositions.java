@@ -161,6 +161,21 @@ final class FetchPositions {
         return position.offset;
     }
 
+    /** Whether a position with an epoch was sought, and not yet compared with the log. */
+    boolean needsValidation(TopicPartition partition) {
+        Position position = position(partition);
+        return position.reset == null && position.epoch.isPresent() && position.checkedBy < 0;
+    }
+
+    /**
+     * Compares the epoch of a position with the log; returns whether it is valid.
+     *
+     * @throws RetriableException if there is no answer now
+     */
+    boolean validate(TopicPartition partition) {
+        return hasSameEpochs(partition, position(partition), cluster.leader(partition));
+    }
+
     OptionalLong lag(TopicPartition partition) {
         Position position = position(partition);
         try {
@@ -265,8 +280,7 @@ final class FetchPositions {
         return records;
     }
 
-    /** Whether the log still has the next record and the one before it. */
-    private boolean isInLog(TopicPartition partition, Position position, PartitionLog log) {
+    private boolean hasSameEpochs(TopicPartition partition, Position position, PartitionLog log) {
         if (position.epoch.isPresent() && position.checkedBy != log.epoch()) {
             Optional<OffsetAndMetadata> end = log.endOfEpoch(position.epoch.get());
             if (end.isEmpty() || end.get().offset() < position.offset) {
@@ -274,6 +288,14 @@ final class FetchPositions {
                 return false;
             }
             position.checkedBy = log.epoch();
+        }
+        return true;
+    }
+
+    /** Whether the log still has the next record and the one before it. */
+    private boolean isInLog(TopicPartition partition, Position position, PartitionLog log) {
+        if (!hasSameEpochs(partition, position, log)) {
+            return false;
         }
         if (position.offset >= log.begin() && position.offset <= log.end()) {
             return true;

@@ -226,6 +226,9 @@ final class SimulatedConsumer implements SimulatedClient {
             throw new IllegalStateException(
                     "You can only check the position for partitions assigned to this consumer.");
         }
+        if (time.locked(() -> positions.needsValidation(partition))) {
+            ask(most, () -> positions.validate(partition));
+        }
         OffsetAndMetadata here = time.locked(positions::consumed).get(partition);
         return here != null ? here.offset() : ask(most, () -> positions.offset(partition));
     }

@@ -6,13 +6,16 @@ import io.tempo.core.testing.KafkaServer;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.common.TopicPartition;
 
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -182,6 +185,49 @@ public final class SimulatedKafka implements KafkaClients, KafkaServer {
                 () -> {
                     for (long offset : offsets) {
                         log(partition).damage(damage, offset);
+                    }
+                });
+    }
+
+    /** What the brokers' disks have of a topic: the ends of its partitions, and each group's commits. */
+    public record Flushed(
+            String topic, List<Long> ends, Map<String, Map<TopicPartition, OffsetAndMetadata>> commits) {}
+
+    /** Writes a topic and its commits to disk, for {@link #losePower}. */
+    public Flushed flush(String topic) {
+        return time.locked(
+                () -> {
+                    Map<String, Map<TopicPartition, OffsetAndMetadata>> commits = new HashMap<>();
+                    cluster.groups().forEach((id, group) -> commits.put(id, Map.copyOf(group.offsets())));
+                    List<Long> ends =
+                            cluster.topic(topic).partitions().stream().map(PartitionLog::end).toList();
+                    return new Flushed(topic, ends, commits);
+                });
+    }
+
+    /**
+     * The brokers restart without the records that they have not flushed.
+     *
+     * @param losesCommits whether the later commits are lost too
+     */
+    public void losePower(Flushed flushed, boolean losesCommits) {
+        time.locked(
+                () -> {
+                    cluster.stop();
+                    for (int p = 0; p < flushed.ends().size(); p++) {
+                        PartitionLog log = cluster.log(flushed.topic(), p);
+                        if (flushed.ends().get(p) < log.end()) {
+                            log.truncate(flushed.ends().get(p));
+                        }
+                    }
+                    cluster.start();
+                    if (losesCommits) {
+                        cluster.groups()
+                                .forEach(
+                                        (id, group) ->
+                                                group.restore(
+                                                        flushed.topic(),
+                                                        flushed.commits().getOrDefault(id, Map.of())));
                     }
                 });
     }
