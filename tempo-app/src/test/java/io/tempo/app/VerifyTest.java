@@ -6,6 +6,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -170,6 +171,25 @@ final class VerifyTest {
                 .asString()
                 .contains("tokens.yaml:1:10", "multitenancy_enabled");
         assertThat(run("-config.file=" + file)).isEqualTo(verified);
+    }
+
+    /** The chart's verification job gets no variables from Azure's webhook. */
+    @Test
+    @DisabledIfEnvironmentVariable(named = "AZURE_CLIENT_ID", matches = ".+")
+    void aMissingWorkloadIdentityIsAWarningButPreventsTheStart() throws IOException {
+        Path file =
+                file(
+                        "querier",
+                        "storage: {trace: {backend: azure, azure: {container_name: traces,"
+                                + " storage_account_name: a, endpoint_suffix: 'localhost:1',"
+                                + " use_federated_token: true}}}");
+        assertThat(run("-config.file=" + file, "-config.verify").status()).isZero();
+        assertThat(said.toString(StandardCharsets.UTF_8))
+                .contains("warning: " + file + ":2:", "AZURE_CLIENT_ID is not set");
+
+        Outcome start = run("-config.file=" + file);
+        assertThat(start.status()).isOne();
+        assertThat(start.errors()).singleElement().asString().contains("AZURE_CLIENT_ID is not set");
     }
 
     @Test

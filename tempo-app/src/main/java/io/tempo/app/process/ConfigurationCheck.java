@@ -15,6 +15,7 @@ import io.tempo.core.config.schema.ConfigProblem;
 import io.tempo.core.ingest.kafka.ConsumerGroups;
 import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
 import io.tempo.core.server.GrpcChannels;
+import io.tempo.core.storage.azure.MissingWorkloadIdentityException;
 import io.tempo.distributor.Receivers;
 import io.tempo.distributor.forward.Forwarders;
 import io.tempo.metricsgen.MetricsGenerator;
@@ -70,6 +71,11 @@ final class ConfigurationCheck {
     private void attempt(Attempt attempt) {
         try {
             attempt.run();
+        } catch (MissingWorkloadIdentityException e) {
+            ConfigProblem warning = loaded.problem(e.getMessage() + ". A start would fail here");
+            if (!warnings.contains(warning)) {
+                warnings.add(warning);
+            }
         } catch (IOException | RuntimeException e) {
             ConfigProblem problem = loaded.problem(StartException.explain(e));
             if (!problems.contains(problem)) {

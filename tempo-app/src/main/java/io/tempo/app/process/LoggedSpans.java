@@ -72,6 +72,12 @@ record LoggedSpans(SpanLogSurvey survey, IngestConfig.Kafka kafka, ObjectStore o
         };
     }
 
+    /** Kafka does not list the groups that this process may not describe. */
+    @Override
+    public boolean lacksLiveStores() throws IOException {
+        return status().liveStores().isEmpty();
+    }
+
     /** The block-builders' offset in a partition; 0 if they have committed none. */
     private long committed(SpanLogStatus.Partition partition) {
         return partition.groups().stream()

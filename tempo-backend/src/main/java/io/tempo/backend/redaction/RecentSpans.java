@@ -83,6 +83,15 @@ public interface RecentSpans {
         return List::of;
     }
 
+    /**
+     * Whether live-stores run in other processes, and none of them can be seen.
+     *
+     * @throws IOException if that cannot be determined now
+     */
+    default boolean lacksLiveStores() throws IOException {
+        return false;
+    }
+
     /** The instances that each have recent spans; empty without {@code peers.enabled}. */
     default Optional<Instances> instances() {
         return Optional.empty();

@@ -742,6 +742,10 @@ class RedactionTest {
     }
 
     private Simulation.Server clusterWith(List<RecentSpans.Holder> holders) {
+        return clusterWith(holders, /* seesLiveStores= */ true);
+    }
+
+    private Simulation.Server clusterWith(List<RecentSpans.Holder> holders, boolean seesLiveStores) {
         simulation =
                 new Simulation(
                         "{target: backend-scheduler, backend_worker: {compaction:"
@@ -762,6 +766,11 @@ class RedactionTest {
                     public Holders holders(String mark) {
                         return () -> List.copyOf(holders);
                     }
+
+                    @Override
+                    public boolean lacksLiveStores() {
+                        return !seesLiveStores;
+                    }
                 };
         return ready();
     }
@@ -780,6 +789,17 @@ class RedactionTest {
         run(server);
         assertThat(now(server, redaction).state()).isEqualTo(State.DONE);
         assertThat(now(server, redaction).warning()).isNull();
+    }
+
+    @Test
+    void aRedactionThatSeesNoLiveStoreNamesThePermission() throws IOException {
+        Simulation.Server server = clusterWith(List.of(), /* seesLiveStores= */ false);
+        Redaction redaction = hiddenInCluster(server);
+
+        runForHours(server);
+
+        assertThat(now(server, redaction).state()).isEqualTo(State.DONE);
+        assertThat(now(server, redaction).warning()).containsOnlyOnce("DESCRIBE");
     }
 
     @Test

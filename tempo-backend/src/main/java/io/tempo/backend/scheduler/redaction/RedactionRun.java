@@ -82,6 +82,7 @@ public final class RedactionRun {
 
     /** Null until the recent spans are marked. */
     private AwaitedLiveStores liveStores;
+    private boolean hasCountedLiveStores;
 
     /** The {@link Redaction#rewritten} that the next two fields belong to. */
     private Instant round;
@@ -416,15 +417,26 @@ public final class RedactionRun {
                             .formatted(GoDuration.format(wait)));
         }
         for (String name : liveStores.lost()) {
-            String warning =
+            warn(
+                    redaction,
                     "live-store %s did not answer, so its disk was not covered; it deletes its copies when it runs again"
-                            .formatted(name);
-            if (redaction.warning() == null || !redaction.warning().contains(warning)) {
-                change(r -> r.withWarning(warning));
-                LOG.warn("redaction {}: {}", id, warning);
-            }
+                            .formatted(name));
         }
+        if (!hasCountedLiveStores && liveStores.lost().isEmpty() && context.recent().lacksLiveStores()) {
+            warn(
+                    redaction,
+                    "no live-store was found, so none has confirmed that its copies are deleted. If any are running,"
+                            + " grant the backend-scheduler DESCRIBE on their consumer groups");
+        }
+        hasCountedLiveStores = true;
         return Optional.empty();
+    }
+
+    private void warn(Redaction redaction, String warning) throws IOException {
+        if (redaction.warning() == null || !redaction.warning().contains(warning)) {
+            change(r -> r.withWarning(warning));
+            LOG.warn("redaction {}: {}", id, warning);
+        }
     }
 
     private void change(UnaryOperator<Redaction> change) throws IOException {

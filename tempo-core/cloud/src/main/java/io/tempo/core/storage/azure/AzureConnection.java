@@ -178,7 +178,7 @@ final class AzureConnection {
             throws IOException {
         String value = environment.getOrDefault(name, "");
         if (value.isEmpty()) {
-            throw new IOException(
+            throw new MissingWorkloadIdentityException(
                     block
                             + ".use_federated_token: "
                             + name

@@ -78,7 +78,14 @@ final class KafkaConnection implements AutoCloseable {
     private final Thread connector;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
+    private final ReplicationCheck replication;
     private volatile Link link;
+
+    /**
+     * The connector's client; null after a failure. It is kept, because each new one logs in again,
+     * which can cost a request to a token service.
+     */
+    private AdminSession session;
 
     /** Null if there is none. */
     private volatile String problem = "not connected yet";
@@ -96,6 +103,7 @@ final class KafkaConnection implements AutoCloseable {
         this.kafka = kafka;
         this.bufferBytes = bufferBytes;
         settings = ProducerSettings.of(kafka, bufferBytes);
+        replication = new ReplicationCheck(kafka);
         connector = Thread.ofVirtual().name("span-log-connector").start(this::keepConnected);
     }
 
@@ -235,14 +243,26 @@ final class KafkaConnection implements AutoCloseable {
             Thread.currentThread().interrupt(); // close asks for it
         } finally {
             lock.unlock();
+            endSession();
+        }
+    }
+
+    private void endSession() {
+        if (session != null) {
+            session.close();
+            session = null;
         }
     }
 
     /** Gives the link if all leaders answer that there are, a new one if there was none. */
     private Link connect(Link had) throws InterruptedException {
-        try (AdminSession session = new AdminSession(clients, kafka)) {
+        try {
+            if (session == null) {
+                session = new AdminSession(clients, kafka);
+            }
             SpanLogTopic topic = SpanLogTopic.ensure(session.admin(), kafka);
             topic.awaitLeaders(session.admin(), kafka);
+            replication.start(session.admin(), topic);
             int batchBytes = ProducerSettings.batchBytes(kafka, bufferBytes, topic.partitions());
             // With many more partitions, the batches of the old producer would exhaust its buffer.
             if (had != null && had.batchBytes <= 4 * batchBytes) {
@@ -258,6 +278,7 @@ final class KafkaConnection implements AutoCloseable {
         } catch (RuntimeException e) {
             problem(describe(e.getCause() == null ? e : e.getCause()));
         }
+        endSession(); // the brokers may have moved
         return null;
     }
 

@@ -36,8 +36,9 @@ import java.util.stream.Collectors;
  * @param id which tells it from a topic of the same name before or after it; zero from brokers that
  *     have no ids
  * @param partitions how many it has
+ * @param replicas the lowest replication factor of its partitions
  */
-public record SpanLogTopic(Uuid id, int partitions) {
+public record SpanLogTopic(Uuid id, int partitions, int replicas) {
 
     private static final Logger log = LoggerFactory.getLogger(SpanLogTopic.class);
 
@@ -82,7 +83,9 @@ public record SpanLogTopic(Uuid id, int partitions) {
     public static SpanLogTopic find(Admin admin, IngestConfig.Kafka kafka)
             throws ExecutionException, TimeoutException, InterruptedException {
         TopicDescription description = describe(admin, kafka);
-        return new SpanLogTopic(description.topicId(), description.partitions().size());
+        int replicas =
+                description.partitions().stream().mapToInt(p -> p.replicas().size()).min().orElse(0);
+        return new SpanLogTopic(description.topicId(), description.partitions().size(), replicas);
     }
 
     private static TopicDescription describe(Admin admin, IngestConfig.Kafka kafka)

@@ -32,6 +32,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -265,6 +266,17 @@ class KafkaSpanSinkTest extends SpanSinkKit<SimulatedKafka> {
             }
             SpanBatch next = batch(3, 3);
             until(() -> sink.unreadyReason() == null && takes(sink, next));
+        }
+    }
+
+    @Test
+    void keepsItsAdminClientWhileTheBrokersRespond() throws Exception {
+        List<String> calls = new CopyOnWriteArrayList<>();
+        broker.beforeEachCall((client, method) -> calls.add(client + " " + method));
+        try (KafkaSpanSink _ = connected(config("kept", broker.address(), "    client_id: kept\n"))) {
+            assertThat(calls).contains("kept describeTopics").doesNotContain("kept close");
+        } finally {
+            broker.beforeEachCall((_, _) -> {});
         }
     }
 

@@ -1,5 +1,7 @@
 package io.tempo.core.ingest.kafka.client;
 
+import com.google.common.collect.MapMaker;
+
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.config.schema.Secret;
 import io.tempo.core.tls.ClientTls;
@@ -35,6 +37,12 @@ public final class KafkaClientSettings {
     /** Likewise for admin clients, whose responses are small. */
     private static final int ADMIN_REQUEST_MILLIS = 5_000;
 
+    /**
+     * All clients of a configuration object share its TLS. So one that is created while the files
+     * are being renewed uses the previous certificate, instead of failing on half a pair.
+     */
+    private static final Map<IngestConfig.Kafka, ClientTls> TLS = new MapMaker().weakKeys().makeMap();
+
     private KafkaClientSettings() {}
 
     /**
@@ -67,12 +75,21 @@ public final class KafkaClientSettings {
                     settings,
                     login,
                     kafka.tlsEnabled()
-                            ? Optional.of(ClientTls.of("ingest.kafka", kafka.tls()))
+                            ? Optional.of(tls(kafka))
                             : Optional.empty());
         } catch (IOException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
         return settings;
+    }
+
+    private static ClientTls tls(IngestConfig.Kafka kafka) throws IOException {
+        ClientTls tls = TLS.get(kafka);
+        if (tls == null) {
+            tls = ClientTls.of("ingest.kafka", kafka.tls());
+            TLS.put(kafka, tls);
+        }
+        return tls;
     }
 
     /** Settings of a client of any brokers, without TLS and login; to be added to. */

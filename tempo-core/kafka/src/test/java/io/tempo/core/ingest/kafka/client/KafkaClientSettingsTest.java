@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.testing.TestCertificates;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +39,18 @@ class KafkaClientSettingsTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("ingest.kafka.tls_")
                 .hasMessageContaining("junk.pem");
+    }
+
+    @Test
+    void aClientCanBeCreatedWhileAFileIsBeingRenewed(@TempDir Path folder) throws Exception {
+        Path authority = TestCertificates.make(folder, "kafka", "dns:kafka").certificate();
+        IngestConfig.Kafka kafka = kafka("tls_ca_path", authority);
+        Object tls = KafkaClientSettings.of(kafka).get(KafkaTlsEngineFactory.TLS_CONFIG);
+
+        Files.writeString(authority, "-----BEGIN");
+
+        assertThat(KafkaClientSettings.reader(kafka, "group"))
+                .containsEntry(KafkaTlsEngineFactory.TLS_CONFIG, tls);
     }
 
     @Test
