@@ -1,5 +1,7 @@
 package io.tempo.core.ingest.kafka;
 
+import com.google.common.collect.Maps;
+
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
@@ -18,6 +20,9 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.DisconnectException;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.errors.RetriableException;
 
@@ -32,6 +37,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
 
 /**
  * Queries Kafka about the span log: its topic, the offsets of partitions, and its consumer groups.
@@ -40,22 +46,40 @@ import java.util.concurrent.TimeoutException;
  */
 public final class SpanLogAdmin implements AutoCloseable {
 
+    private static final String NO_BROKER = "no broker is reachable";
+
     private static final Duration ANSWER = Duration.ofSeconds(15);
-    private static final Duration OFFSETS = Duration.ofSeconds(3);
+
+    /** For requests that are repeated periodically, while other work waits. */
+    private static final Duration POLLED = Duration.ofSeconds(3);
 
     /** How long a partition's leader is waited for, while the other partitions wait too. */
     private static final int LEADER_MILLIS = 2_000;
 
     private final IngestConfig.Kafka kafka;
     private final KafkaClients clients;
+    private final BrokerContact contact;
+    private final ReplicationCheck replication;
     private Admin admin;
     private boolean closed;
     private volatile SpanLogTopic topic;
 
     /** Connects on first use. */
     public SpanLogAdmin(IngestConfig.Kafka kafka, KafkaClients clients) {
+        this(kafka, clients, System::nanoTime);
+    }
+
+    /** The same with another clock, as {@link System#nanoTime}. */
+    public SpanLogAdmin(IngestConfig.Kafka kafka, KafkaClients clients, LongSupplier nanoTime) {
         this.kafka = kafka;
         this.clients = clients;
+        this.contact = new BrokerContact(String.join(",", kafka.address()), nanoTime);
+        this.replication = new ReplicationCheck(kafka);
+    }
+
+    /** Why the recent requests have reached no broker; empty if one has. Does not block. */
+    Optional<String> lostContact() {
+        return contact.problem();
     }
 
     /** Receives the offsets of partitions as they arrive. */
@@ -70,7 +94,12 @@ public final class SpanLogAdmin implements AutoCloseable {
             throw new KafkaException("the admin client is closed");
         }
         if (admin == null) {
-            admin = clients.admin(KafkaClientSettings.admin(kafka, ANSWER));
+            try {
+                admin = clients.admin(KafkaClientSettings.admin(kafka, ANSWER));
+            } catch (KafkaException e) {
+                contact.failed(SpanLogTopic.describe(e.getCause() == null ? e : e.getCause()));
+                throw e;
+            }
         }
         return admin;
     }
@@ -87,7 +116,9 @@ public final class SpanLogAdmin implements AutoCloseable {
 
     /** Creates the topic if it is missing; see {@link SpanLogTopic#ensure}. */
     public SpanLogTopic ensureTopic() throws InterruptedException {
-        return topic(SpanLogTopic::ensure);
+        SpanLogTopic found = topic(SpanLogTopic::ensure);
+        replication.start(admin(), found);
+        return found;
     }
 
     /** Describes the topic. */
@@ -104,6 +135,7 @@ public final class SpanLogAdmin implements AutoCloseable {
         try {
             SpanLogTopic found = question.ask(admin(), kafka);
             topic = found;
+            contact.responded();
             return found;
         } catch (ExecutionException e) {
             renew();
@@ -136,38 +168,47 @@ public final class SpanLogAdmin implements AutoCloseable {
      * are left out.
      */
     public Map<Integer, Long> ends(Collection<Integer> partitions) throws InterruptedException {
+        return Maps.transformValues(endsWithEpochs(partitions), OffsetAndMetadata::offset);
+    }
+
+    /** As {@link #ends}, with the epochs of the current leaders where the brokers report them. */
+    public Map<Integer, OffsetAndMetadata> endsWithEpochs(Collection<Integer> partitions)
+            throws InterruptedException {
         return collect(ask(partitions, OffsetSpec.latest()));
     }
 
     /** Offsets of the first records that have not been deleted; else as {@link #ends}. */
     public Map<Integer, Long> beginnings(Collection<Integer> partitions)
             throws InterruptedException {
-        return collect(ask(partitions, OffsetSpec.earliest()));
+        return Maps.transformValues(
+                collect(ask(partitions, OffsetSpec.earliest())), OffsetAndMetadata::offset);
     }
 
     /**
      * As {@link #ends}, but reports each offset as soon as it is known, on any thread: a partition
      * without a leader delays no other.
+     *
+     * @return whether any leader has responded
      */
-    public void tellEnds(Collection<Integer> partitions, Offsets answers)
+    public boolean tellEnds(Collection<Integer> partitions, Offsets answers)
             throws InterruptedException {
-        Map<TopicPartition, KafkaFuture<Long>> asked = ask(partitions, OffsetSpec.latest());
-        for (Map.Entry<TopicPartition, KafkaFuture<Long>> partition : asked.entrySet()) {
+        Map<TopicPartition, KafkaFuture<OffsetAndMetadata>> asked = ask(partitions, OffsetSpec.latest());
+        for (Map.Entry<TopicPartition, KafkaFuture<OffsetAndMetadata>> partition : asked.entrySet()) {
             int number = partition.getKey().partition();
-            KafkaFuture<Long> _ =
+            KafkaFuture<OffsetAndMetadata> _ =
                     partition
                             .getValue()
                             .whenComplete(
                                     (end, failure) -> {
                                         if (failure == null) {
-                                            answers.accept(number, end);
+                                            answers.accept(number, end.offset());
                                         }
                                     });
         }
-        collect(asked);
+        return !collect(asked).isEmpty();
     }
 
-    private Map<TopicPartition, KafkaFuture<Long>> ask(
+    private Map<TopicPartition, KafkaFuture<OffsetAndMetadata>> ask(
             Collection<Integer> partitions, OffsetSpec spec) {
         if (partitions.isEmpty()) {
             return Map.of();
@@ -176,7 +217,7 @@ public final class SpanLogAdmin implements AutoCloseable {
         partitions.forEach(p -> asked.put(new TopicPartition(kafka.topic(), p), spec));
         ListOffsetsResult answers =
                 admin().listOffsets(asked, new ListOffsetsOptions().timeoutMs(LEADER_MILLIS));
-        Map<TopicPartition, KafkaFuture<Long>> offsets = new HashMap<>();
+        Map<TopicPartition, KafkaFuture<OffsetAndMetadata>> offsets = new HashMap<>();
         asked.keySet()
                 .forEach(
                         p ->
@@ -184,19 +225,23 @@ public final class SpanLogAdmin implements AutoCloseable {
                                         p,
                                         answers.partitionResult(p)
                                                 .thenApply(
-                                                        ListOffsetsResult.ListOffsetsResultInfo
-                                                                ::offset)));
+                                                        SpanLogAdmin::withEpoch)));
         return offsets;
     }
 
-    private Map<Integer, Long> collect(Map<TopicPartition, KafkaFuture<Long>> asked)
+    private static OffsetAndMetadata withEpoch(ListOffsetsResult.ListOffsetsResultInfo found) {
+        return new OffsetAndMetadata(found.offset(), found.leaderEpoch(), "");
+    }
+
+    private Map<Integer, OffsetAndMetadata> collect(Map<TopicPartition, KafkaFuture<OffsetAndMetadata>> asked)
             throws InterruptedException {
-        Map<Integer, Long> found = new HashMap<>();
-        for (Map.Entry<TopicPartition, KafkaFuture<Long>> partition : asked.entrySet()) {
+        Map<Integer, OffsetAndMetadata> found = new HashMap<>();
+        for (Map.Entry<TopicPartition, KafkaFuture<OffsetAndMetadata>> partition : asked.entrySet()) {
             try {
                 found.put(
                         partition.getKey().partition(),
                         partition.getValue().get(ANSWER.toMillis(), TimeUnit.MILLISECONDS));
+                contact.responded();
             } catch (TimeoutException e) {
                 throw noAnswer(e);
             } catch (ExecutionException e) {
@@ -220,7 +265,7 @@ public final class SpanLogAdmin implements AutoCloseable {
             committed =
                     get(
                             admin().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata(),
-                            OFFSETS);
+                            POLLED);
         } catch (GroupIdNotFoundException e) {
             return Map.of();
         }
@@ -236,17 +281,18 @@ public final class SpanLogAdmin implements AutoCloseable {
 
     /** The members of a group; empty if there is no such group. */
     public Collection<MemberDescription> members(String group) throws InterruptedException {
-        return describe(group).map(ConsumerGroupDescription::members).orElse(List.of());
+        return describe(group, ANSWER).map(ConsumerGroupDescription::members).orElse(List.of());
     }
 
-    private Optional<ConsumerGroupDescription> describe(String group) throws InterruptedException {
+    private Optional<ConsumerGroupDescription> describe(String group, Duration most)
+            throws InterruptedException {
         try {
             return Optional.of(
                     get(
                             admin().describeConsumerGroups(List.of(group))
                                     .describedGroups()
                                     .get(group),
-                            ANSWER));
+                            most));
         } catch (GroupIdNotFoundException e) {
             return Optional.empty();
         }
@@ -257,7 +303,7 @@ public final class SpanLogAdmin implements AutoCloseable {
      * group.
      */
     Set<Integer> ownerless(String group) throws InterruptedException {
-        ConsumerGroupDescription described = describe(group).orElse(null);
+        ConsumerGroupDescription described = describe(group, POLLED).orElse(null);
         if (described == null || described.groupState() != GroupState.STABLE) {
             return Set.of();
         }
@@ -291,7 +337,9 @@ public final class SpanLogAdmin implements AutoCloseable {
 
     private <T> T get(KafkaFuture<T> answer, Duration most) throws InterruptedException {
         try {
-            return answer.get(most.toMillis(), TimeUnit.MILLISECONDS);
+            T response = answer.get(most.toMillis(), TimeUnit.MILLISECONDS);
+            contact.responded();
+            return response;
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RetriableException) {
                 renew();
@@ -308,11 +356,19 @@ public final class SpanLogAdmin implements AutoCloseable {
         String reason =
                 topic == null
                         ? AdminSession.explainTimeout(clients, kafka)
-                        : "no broker is reachable";
+                        : NO_BROKER;
+        contact.failed(reason);
         return new org.apache.kafka.common.errors.TimeoutException(reason, e);
     }
 
-    private static KafkaException failure(ExecutionException e) {
+    private KafkaException failure(ExecutionException e) {
+        switch (e.getCause()) {
+            case org.apache.kafka.common.errors.TimeoutException _, DisconnectException _ ->
+                    contact.failed(NO_BROKER);
+            case AuthenticationException refused -> contact.failed(SpanLogTopic.describe(refused));
+            case ApiException _ -> contact.responded();
+            default -> {}
+        }
         return e.getCause() instanceof KafkaException known
                 ? known
                 : new KafkaException(e.getCause());

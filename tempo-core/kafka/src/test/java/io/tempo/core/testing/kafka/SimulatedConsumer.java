@@ -11,6 +11,8 @@ import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.clients.consumer.OffsetCommitCallback;
 import org.apache.kafka.clients.consumer.RetriableCommitFailedException;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Metric;
+import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
@@ -119,6 +121,11 @@ final class SimulatedConsumer implements SimulatedClient {
                 });
     }
 
+    /** There are no connections to measure. */
+    public Map<MetricName, Metric> metrics() {
+        return Map.of();
+    }
+
     // ---- partitions ----
 
     public void subscribe(Collection<String> topics) {
@@ -218,6 +225,9 @@ final class SimulatedConsumer implements SimulatedClient {
         if (!assignment().contains(partition)) {
             throw new IllegalStateException(
                     "You can only check the position for partitions assigned to this consumer.");
+        }
+        if (time.locked(() -> positions.needsValidation(partition))) {
+            ask(most, () -> positions.validate(partition));
         }
         OffsetAndMetadata here = time.locked(positions::consumed).get(partition);
         return here != null ? here.offset() : ask(most, () -> positions.offset(partition));

@@ -32,6 +32,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -269,6 +270,17 @@ class KafkaSpanSinkTest extends SpanSinkKit<SimulatedKafka> {
     }
 
     @Test
+    void keepsItsAdminClientWhileTheBrokersRespond() throws Exception {
+        List<String> calls = new CopyOnWriteArrayList<>();
+        broker.beforeEachCall((client, method) -> calls.add(client + " " + method));
+        try (KafkaSpanSink _ = connected(config("kept", broker.address(), "    client_id: kept\n"))) {
+            assertThat(calls).contains("kept describeTopics").doesNotContain("kept close");
+        } finally {
+            broker.beforeEachCall((_, _) -> {});
+        }
+    }
+
+    @Test
     void saysThatTheBrokersHaveGoneThoughNothingIsPushed() throws Exception {
         try (KafkaSpanSink sink =
                 connected(config("gone", broker.address(), "    write_timeout: 1s\n"))) {
@@ -276,6 +288,7 @@ class KafkaSpanSinkTest extends SpanSinkKit<SimulatedKafka> {
             try {
                 until(() -> sink.unreadyReason() != null);
                 assertThat(sink.unreadyReason()).contains("topic gone");
+                assertThat(registry.get("tempo_ingest_kafka_up").gauge().value()).isZero();
             } finally {
                 broker.start();
             }

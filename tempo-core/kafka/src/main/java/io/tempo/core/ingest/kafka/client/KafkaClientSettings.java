@@ -1,5 +1,7 @@
 package io.tempo.core.ingest.kafka.client;
 
+import com.google.common.collect.MapMaker;
+
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.config.schema.Secret;
 import io.tempo.core.tls.ClientTls;
@@ -25,6 +27,21 @@ import java.util.Optional;
  * password is wrapped where Kafka's own classes print settings; never log these maps.
  */
 public final class KafkaClientSettings {
+
+    /**
+     * A consumer replaces a connection on which a request has been pending for this long. That is
+     * well within the shortest session. {@link RequestTimeout} raises it for slow links.
+     */
+    private static final int CONSUMER_REQUEST_MILLIS = 10_000;
+
+    /** Likewise for admin clients, whose responses are small. */
+    private static final int ADMIN_REQUEST_MILLIS = 5_000;
+
+    /**
+     * All clients of a configuration object share its TLS. So one that is created while the files
+     * are being renewed uses the previous certificate, instead of failing on half a pair.
+     */
+    private static final Map<IngestConfig.Kafka, ClientTls> TLS = new MapMaker().weakKeys().makeMap();
 
     private KafkaClientSettings() {}
 
@@ -58,12 +75,21 @@ public final class KafkaClientSettings {
                     settings,
                     login,
                     kafka.tlsEnabled()
-                            ? Optional.of(ClientTls.of("ingest.kafka", kafka.tls()))
+                            ? Optional.of(tls(kafka))
                             : Optional.empty());
         } catch (IOException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
         return settings;
+    }
+
+    private static ClientTls tls(IngestConfig.Kafka kafka) throws IOException {
+        ClientTls tls = TLS.get(kafka);
+        if (tls == null) {
+            tls = ClientTls.of("ingest.kafka", kafka.tls());
+            TLS.put(kafka, tls);
+        }
+        return tls;
     }
 
     /** Settings of a client of any brokers, without TLS and login; to be added to. */
@@ -122,7 +148,10 @@ public final class KafkaClientSettings {
                 CommonClientConfigs.METADATA_RECOVERY_STRATEGY_CONFIG,
                 MetadataRecoveryStrategy.NONE.name);
         int millis = (int) atLeast(answerTime, 100);
-        settings.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, millis);
+        // Leaves time to repeat the request on a new connection, or at another broker.
+        settings.put(
+                AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG,
+                Math.max(Math.min(millis, ADMIN_REQUEST_MILLIS), millis / 3));
         settings.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, millis);
         return settings;
     }
@@ -133,16 +162,27 @@ public final class KafkaClientSettings {
      * @throws IllegalArgumentException as {@link #of}
      */
     public static Map<String, Object> reader(IngestConfig.Kafka kafka, String group) {
-        Map<String, Object> settings = of(kafka);
+        Map<String, Object> settings = consumer(kafka);
         setGroup(settings, group);
+        if (!kafka.clientRack().isEmpty()) {
+            settings.put(ConsumerConfig.CLIENT_RACK_CONFIG, kafka.clientRack());
+        }
+        return settings;
+    }
+
+    /**
+     * Settings of a consumer of the span log without a group, to be added to.
+     *
+     * @throws IllegalArgumentException as {@link #of}
+     */
+    public static Map<String, Object> consumer(IngestConfig.Kafka kafka) {
+        Map<String, Object> settings = of(kafka);
+        settings.put(ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG, CONSUMER_REQUEST_MILLIS);
         settings.put(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
         settings.put(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
         settings.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
         settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
         settings.put(ConsumerConfig.ALLOW_AUTO_CREATE_TOPICS_CONFIG, false);
-        if (!kafka.clientRack().isEmpty()) {
-            settings.put(ConsumerConfig.CLIENT_RACK_CONFIG, kafka.clientRack());
-        }
         return settings;
     }
 

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.testing.TestCertificates;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 
 class KafkaClientSettingsTest {
 
@@ -37,6 +39,28 @@ class KafkaClientSettingsTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("ingest.kafka.tls_")
                 .hasMessageContaining("junk.pem");
+    }
+
+    @Test
+    void aClientCanBeCreatedWhileAFileIsBeingRenewed(@TempDir Path folder) throws Exception {
+        Path authority = TestCertificates.make(folder, "kafka", "dns:kafka").certificate();
+        IngestConfig.Kafka kafka = kafka("tls_ca_path", authority);
+        Object tls = KafkaClientSettings.of(kafka).get(KafkaTlsEngineFactory.TLS_CONFIG);
+
+        Files.writeString(authority, "-----BEGIN");
+
+        assertThat(KafkaClientSettings.reader(kafka, "group"))
+                .containsEntry(KafkaTlsEngineFactory.TLS_CONFIG, tls);
+    }
+
+    @Test
+    void deadConnectionsAreGivenUpInTimeForAnotherAttempt() {
+        IngestConfig.Kafka kafka = ConfigLoader.fromYaml("").ingest().kafka();
+        assertThat(KafkaClientSettings.reader(kafka, "group"))
+                .containsEntry("request.timeout.ms", 10_000);
+        assertThat(KafkaClientSettings.admin(kafka, Duration.ofSeconds(15)))
+                .containsEntry("request.timeout.ms", 5_000)
+                .containsEntry("default.api.timeout.ms", 15_000);
     }
 
     @Test
