@@ -2,6 +2,7 @@ package io.tempo.app.process;
 
 import com.linecorp.armeria.server.ServerBuilder;
 
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
@@ -126,6 +127,8 @@ final class Shell implements AutoCloseable {
         JvmGcMetrics gc = new JvmGcMetrics();
         gc.bindTo(metrics);
         GoRuntimeMetrics.bind(metrics);
+        // A process that is cut off from the others shows it here, whatever its target.
+        Gauge.builder("tempo_ready", () -> readiness.notReady().isEmpty() ? 1 : 0).register(metrics);
         BuildInfo build = BuildInfo.current();
         // Not a gauge of Micrometer's, whose registry takes the ending off the name.
         Info.builder()
