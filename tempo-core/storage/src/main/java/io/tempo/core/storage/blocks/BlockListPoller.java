@@ -63,6 +63,9 @@ public final class BlockListPoller implements AutoCloseable {
     /** The start of the last poll, with or without success; null before the first. */
     private volatile Instant lastAttempt;
 
+    /** The start of the last poll that succeeded; null before the first. */
+    private volatile Instant lastSuccess;
+
     /** Why folders of the last poll could not be opened, by tenant. */
     private final Map<TenantId, String> denied = new ConcurrentHashMap<>();
 
@@ -132,10 +135,11 @@ public final class BlockListPoller implements AutoCloseable {
 
     /**
      * Why the list cannot be relied on: no poll has succeeded yet, or several failed one after the
-     * other; empty if it can.
+     * other and the list has become too old for complete results; empty if it can.
      */
     public Optional<String> unreadyReason() {
-        if (polledOnce && failures < FAILURES) {
+        Instant oldest = clock.instant().minus(reliableFor(settings.interval()));
+        if (polledOnce && (failures < FAILURES || !lastSuccess.isBefore(oldest))) {
             return Optional.empty();
         }
         return Optional.of(
@@ -163,6 +167,7 @@ public final class BlockListPoller implements AutoCloseable {
         try {
             pollTenants(lists);
             failures = 0;
+            lastSuccess = lastAttempt;
             polledOnce = true;
         } catch (IOException | RuntimeException | Error e) {
             lastFailure = FileFailure.describe(e);

@@ -435,7 +435,7 @@ class BlockListPollerTest {
     }
 
     @Test
-    void isUnreadyUntilAPollSucceedsAndWhenSeveralFail() throws IOException {
+    void isUnreadyUntilAPollSucceedsAndWhenSeveralFailAndTheListIsOld() throws IOException {
         put(A);
         assertThat(poller.unreadyReason()).isPresent();
         objects.failWhen(
@@ -455,6 +455,8 @@ class BlockListPollerTest {
             assertThat(poller.unreadyReason()).as("after %d", failures - 1).isEmpty();
             assertThatThrownBy(poller::poll);
         }
+        assertThat(poller.unreadyReason()).as("while the list is recent").isEmpty();
+        clock.advance(TestBlocks.DEFAULT_POLLING.interval().multipliedBy(3).plusSeconds(1));
         assertThat(poller.unreadyReason().orElseThrow()).contains("out of date", "away again");
         objects.failWhen((operation, key) -> {});
         poller.poll();
