@@ -65,7 +65,7 @@ final class Clients {
     }
 
     private static String curl(Host from, String url, String... options) {
-        List<String> command = new ArrayList<>(List.of("curl", "-sSif", "-m35", url));
+        List<String> command = new ArrayList<>(List.of("curl", "-sSi", "--fail-with-body", "-m35", url));
         command.addAll(List.of(options));
         return from.run(command).checked();
     }

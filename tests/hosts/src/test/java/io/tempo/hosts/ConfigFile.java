@@ -1,17 +1,16 @@
 package io.tempo.hosts;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+
+import org.yaml.snakeyaml.Yaml;
 
 import java.io.IOException;
 
 /** A configuration file of the project, with further keys. */
 final class ConfigFile {
 
-    /** Without quotes, a variable may expand to a boolean. */
-    private static final YAMLMapper YAML =
-            YAMLMapper.builder().enable(YAMLGenerator.Feature.MINIMIZE_QUOTES).build();
+    private static final YAMLMapper YAML = new YAMLMapper();
 
     private ConfigFile() {}
 
@@ -25,6 +24,7 @@ final class ConfigFile {
         for (String change : changes) {
             all = YAML.readerForUpdating(all).readValue(change);
         }
-        return YAML.writeValueAsString(all);
+        // Jackson would quote variables, which then could not expand to a boolean.
+        return new Yaml().dumpAsMap(YAML.convertValue(all, Object.class));
     }
 }

@@ -36,10 +36,11 @@ final class HostNamesTest {
         S3Server bucket = S3Server.start(network, "minio", Tls.NONE);
         String yaml =
                 ConfigFile.of(
-                        "peers.yaml", "peers: {enabled: false}", OWN_NAME.formatted("traces"));
+                        "peers.yaml", "peers: {enabled: false, log: local}", OWN_NAME.formatted("traces"));
         Container container =
                 TempoImage.container(network, "all", yaml).environment(bucket.environment());
         Host first = network.start("traces", container);
+        TempoImage.awaitReady(List.of(first));
         String trace = clients.push("traces");
         clients.awaitTrace("traces", trace);
         TempoImage.healthCheck(first).checked();
@@ -105,7 +106,8 @@ final class HostNamesTest {
                             remote_write: [{url: "http://prometheus:9090/api/v1/write"}]
                         """);
         Host first = network.start("prometheus", prometheus);
-        network.start("tempo", TempoImage.container(network, "all", yaml));
+        Host tempo = network.start("tempo", TempoImage.container(network, "all", yaml));
+        TempoImage.awaitReady(List.of(tempo));
         clients.push("tempo");
         Programs.awaitSeries(first, "traces_spanmetrics_calls_total > 0");
 

@@ -50,6 +50,8 @@ final class RootFolder {
         }
 
         List<String> script = new ArrayList<>();
+        // As in a container, the root is a mount point. Java finds no free space without one.
+        script.add("mount --bind %1$s %1$s".formatted(quoted(root)));
         script.add("mount --rbind /proc " + quoted(Files.createDirectory(root.resolve("proc"))));
         Map<String, Path> mounts = systemMounts();
         mounts.putAll(container.mounts());

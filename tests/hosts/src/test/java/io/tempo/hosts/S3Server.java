@@ -1,5 +1,6 @@
 package io.tempo.hosts;
 
+import io.tempo.core.testing.S3TestServer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
@@ -49,11 +50,12 @@ record S3Server(Host host, Tls tls) {
         }
         List<String> command = new ArrayList<>(List.of("java"));
         command.addAll(Container.SMALL_JVM);
-        command.addAll(List.of("-DLOG_LEVEL=warn", "-cp", "/s3proxy/*", "org.gaul.s3proxy.Main"));
+        command.addAll(List.of("-Dlogback.configurationFile=/logging.xml", "-cp", "/s3proxy/*", "org.gaul.s3proxy.Main"));
         command.addAll(List.of("--properties", "/settings"));
         Container container =
                 new Container(command)
                         .mount("/s3proxy", jars)
+                        .mount("/logging.xml", network.file(S3TestServer.LOGGING))
                         .mount("/settings", network.file(SETTINGS + tls.s3Settings(TLS_PORT)));
         S3Server server = new S3Server(network.start(name, tls.mountIn(container)), tls);
         try (S3Client client = server.client()) {

@@ -26,7 +26,7 @@ public final class S3TestServer {
     private static final Pattern LISTENING = Pattern.compile("Started .*ServerConnector.*:(\\d+)}");
 
     /** Without it S3Proxy logs every step of every request. */
-    private static final String LOGGING =
+    public static final String LOGGING =
             """
             <configuration>
               <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
