@@ -35,7 +35,7 @@ final class BucketProbe implements AutoCloseable {
             sentAt = now;
             // A firewall that has forgotten one idle connection has usually forgotten them all.
             bucket.reconnect();
-            Thread.ofVirtual().name("bucket-probe").start(() -> send(now));
+            Thread.ofPlatform().daemon().name("bucket-probe").start(() -> send(now));
         }
     }
 

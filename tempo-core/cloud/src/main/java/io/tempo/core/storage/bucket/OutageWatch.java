@@ -21,6 +21,7 @@ final class OutageWatch {
 
     private final String bucket;
     private final Duration stall;
+    private volatile boolean hasAnswered;
     private volatile long answeredAt;
     private volatile long latencyNanos;
     private volatile Down down;
@@ -40,6 +41,7 @@ final class OutageWatch {
     /** Notes that the bucket has sent something. */
     void answered(long now) {
         answeredAt = now;
+        hasAnswered = true;
         if (down != null) {
             end();
         }
@@ -68,11 +70,12 @@ final class OutageWatch {
     /**
      * Notes that a read is still waiting. The bucket counts as silent once it has sent nothing for
      * three stalls, which leaves half of a query's default timeout for another querier. A bucket
-     * that has been slower than that gets twice its last latency.
+     * that has been slower than that gets twice its last latency. The first response has no such
+     * limit, since it includes loading classes and finding credentials.
      */
     void waiting(long began, long now) {
         long silence = silenceNanos(began, now);
-        if (silence >= Math.max(3 * stall.toNanos(), 2 * latencyNanos)) {
+        if (hasAnswered && silence >= Math.max(3 * stall.toNanos(), 2 * latencyNanos)) {
             String reason = "no response for %d s".formatted(Duration.ofNanos(silence).toSeconds());
             begin(new Down(new BucketException(BucketException.Kind.TRANSIENT, reason, null), true));
         }

@@ -7,6 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
@@ -16,9 +20,17 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>A read that stalls is sent again on a new connection. The first keeps running, since the
  * bucket may only be slow. Both are abandoned once the {@link OutageWatch} finds the bucket silent.
- * Each request runs on a virtual thread, whose socket an interrupt closes. Thread-safe.
+ * Thread-safe.
  */
 final class WatchedReads {
+
+    /**
+     * For callers on platform threads. Virtual threads are not preempted, so a lease's read would
+     * otherwise wait for the computations of queries.
+     */
+    private static final ExecutorService PLATFORM_THREADS =
+            Executors.newCachedThreadPool(
+                    Thread.ofPlatform().name("bucket-read-", 0).daemon().factory());
 
     /** One request, which may be sent twice at a time. */
     @FunctionalInterface
@@ -63,7 +75,7 @@ final class WatchedReads {
     <T> T send(long began, Read<T> read) throws BucketException {
         ReadProgress progress = new ReadProgress(outage, System.nanoTime());
         BlockingQueue<Outcome<T>> outcomes = new LinkedBlockingQueue<>();
-        List<Thread> requests = new ArrayList<>(2);
+        List<Future<?>> requests = new ArrayList<>(2);
         try {
             requests.add(start(read, progress, outcomes));
             for (int failed = 0; ; ) {
@@ -84,7 +96,7 @@ final class WatchedReads {
             Thread.currentThread().interrupt();
             throw new BucketException(BucketException.Kind.OTHER, "interrupted", e);
         } finally {
-            requests.forEach(Thread::interrupt);
+            requests.forEach(request -> request.cancel(true));
         }
     }
 
@@ -109,7 +121,7 @@ final class WatchedReads {
         return stalled >= stallNanos;
     }
 
-    private static <T> Thread start(
+    private static <T> Future<?> start(
             Read<T> read, ReadProgress progress, BlockingQueue<Outcome<T>> outcomes) {
         Runnable request =
                 () -> {
@@ -119,6 +131,12 @@ final class WatchedReads {
                         outcomes.add(new Outcome<>(null, e));
                     }
                 };
-        return Thread.ofVirtual().name("bucket-read").start(() -> progress.track(request));
+        FutureTask<?> task = new FutureTask<>(() -> progress.track(request), null);
+        if (Thread.currentThread().isVirtual()) {
+            Thread.startVirtualThread(task);
+        } else {
+            PLATFORM_THREADS.execute(task);
+        }
+        return task;
     }
 }

@@ -40,7 +40,15 @@ class OutageWatchTest {
 
     @Test
     void anIdleTimeBeforeAReadIsNoSilence() {
+        outage.answered(0);
         outage.waiting(3600 * SECOND, 3610 * SECOND);
+
+        assertThat(outage.refusal()).isEmpty();
+    }
+
+    @Test
+    void theFirstResponseMayTakeLonger() {
+        outage.waiting(0, 25 * SECOND);
 
         assertThat(outage.refusal()).isEmpty();
     }

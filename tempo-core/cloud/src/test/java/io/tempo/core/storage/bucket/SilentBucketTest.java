@@ -9,6 +9,7 @@ import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.testing.Eventually;
 
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -64,6 +65,11 @@ final class SilentBucketTest {
         } catch (InterruptedException e) {
             throw new BucketException(BucketException.Kind.OTHER, "interrupted", e);
         }
+    }
+
+    @BeforeEach
+    void connect() throws IOException {
+        client.write("write", "x", (_, _) -> {});
     }
 
     @AfterEach
