@@ -15,6 +15,9 @@ final class Logging {
     /** Strong references: the log manager holds loggers weakly, and would lose their levels. */
     private static final Logger ARMERIA = Logger.getLogger("com.linecorp.armeria");
 
+    private static final Logger ARMERIA_REQUESTS =
+            Logger.getLogger("com.linecorp.armeria.client.AbstractHttpRequestHandler");
+
     private static final Logger NETTY = Logger.getLogger("io.netty");
     private static final Logger AWS_SDK = Logger.getLogger("software.amazon.awssdk");
     private static final Logger APACHE_HTTP = Logger.getLogger("org.apache.hc");
@@ -67,6 +70,8 @@ final class Logging {
         KAFKA.setLevel(Level.WARNING);
         // Components log a Kafka outage once; its clients would log it twice a second.
         KAFKA_CONNECTIONS.setLevel(Level.SEVERE);
+        // It logs a stack trace for each stream on a broken connection, which callers report.
+        ARMERIA_REQUESTS.setLevel(Level.SEVERE);
         // At "debug" they show headers, and with them signatures and session tokens.
         AWS_SDK.setLevel(Level.WARNING);
         APACHE_HTTP.setLevel(Level.WARNING);

@@ -1,6 +1,7 @@
 package io.tempo.querier.remote;
 
 import com.google.common.util.concurrent.ListenableFuture;
+import com.linecorp.armeria.common.stream.ClosedStreamException;
 
 import io.grpc.StatusRuntimeException;
 import io.tempo.core.ingest.kafka.LiveStoreMember;
@@ -188,6 +189,9 @@ final class LiveStoreCalls implements AutoCloseable {
         if (failure instanceof StatusRuntimeException status) {
             String description = status.getStatus().getDescription();
             Throwable cause = status.getStatus().getCause();
+            if (cause instanceof ClosedStreamException) {
+                return "the connection was closed";
+            }
             return status.getStatus().getCode()
                     + (description == null ? "" : ": " + description)
                     + (cause == null ? "" : ": " + cause.getMessage());
