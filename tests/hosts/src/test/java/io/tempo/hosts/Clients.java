@@ -13,15 +13,6 @@ import java.util.UUID;
 /** Two hosts that know servers only by name: one sends spans, and the other queries them. */
 final class Clients {
 
-    private static final String REQUEST =
-            """
-            {"resourceSpans": [{
-              "resource": {"attributes": [{"key": "service.name", "value": {"stringValue": "shop"}}]},
-              "scopeSpans": [{"spans": [{"traceId": "%s", "spanId": "00000000000000a1",
-                "name": "checkout", "kind": 2,
-                "startTimeUnixNano": "%d000000", "endTimeUnixNano": "%d000000"}]}]}]}
-            """;
-
     private final Host application;
     private final Host viewer;
 
@@ -35,7 +26,14 @@ final class Clients {
         // The API leaves out leading zeros.
         String id = "7" + UUID.randomUUID().toString().replace("-", "").substring(1);
         long millis = Instant.now().toEpochMilli();
-        String request = REQUEST.formatted(id, millis - 5, millis);
+        String request = 
+"""
+            {"resourceSpans": [{
+              "resource": {"attributes": [{"key": "service.name", "value": {"stringValue": "shop"}}]},
+              "scopeSpans": [{"spans": [{"traceId": "%s", "spanId": "00000000000000a1",
+                "name": "checkout", "kind": 2,
+                "startTimeUnixNano": "%d000000", "endTimeUnixNano": "%d000000"}]}]}]}
+            """.formatted(id, millis - 5, millis);
         Eventually.passes(
                 server + " accepts a trace",
                 () ->
@@ -65,7 +63,8 @@ final class Clients {
     }
 
     private static String curl(Host from, String url, String... options) {
-        List<String> command = new ArrayList<>(List.of("curl", "-sSi", "--fail-with-body", "-m35", url));
+        List<String> command =
+                new ArrayList<>(List.of("curl", "-sSi", "--fail-with-body", "-m35", url));
         command.addAll(List.of(options));
         return from.run(command).checked();
     }

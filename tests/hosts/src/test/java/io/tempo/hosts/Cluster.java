@@ -63,7 +63,8 @@ final class Cluster implements AutoCloseable {
         for (String zone : List.of("a", "b")) {
             for (String target : TARGETS) {
                 String name = "%s-zone-%s-0".formatted(target, zone);
-                String yaml = ConfigFile.of("distributed.yaml", COMPONENT.formatted(name), tls.yaml());
+                String yaml =
+                        ConfigFile.of("distributed.yaml", COMPONENT.formatted(name), tls.yaml());
                 Container container = TempoImage.container(network, target, yaml);
                 start(name, tls.mountIn(container).environment(addresses).alias(target));
             }
@@ -76,14 +77,17 @@ final class Cluster implements AutoCloseable {
     void startReplicas() throws IOException {
         bucket = S3Server.start(network, "minio", Tls.NONE);
         for (int number = 0; number < 3; number++) {
-            start("tempo-" + number, TempoImage.container(network, "all", ConfigFile.of("peers.yaml")));
+            start(
+                    "tempo-" + number,
+                    TempoImage.container(network, "all", ConfigFile.of("peers.yaml")));
         }
         TempoImage.awaitReady(servers);
         startTraffic(servers(), servers());
     }
 
     private void start(String name, Container container) throws IOException {
-        servers.add(network.start(name, container.hostname(name).environment(bucket.environment())));
+        servers.add(
+                network.start(name, container.hostname(name).environment(bucket.environment())));
     }
 
     private void startTraffic(List<Host> receivers, List<Host> frontends) {

@@ -25,7 +25,8 @@ final class ComposeTest {
     void monolithicModeKeepsATraceInItsVolume() throws IOException {
         check(ComposeFile.up(network, "compose.yaml"), "tempo", "tempo");
 
-        assertThat(network.volume("tempo-data")).isDirectoryRecursivelyContaining("glob:**/meta.json");
+        assertThat(network.volume("tempo-data"))
+                .isDirectoryRecursivelyContaining("glob:**/meta.json");
     }
 
     @Test

@@ -109,7 +109,8 @@ final class Host implements AutoCloseable {
         environment.forEach((key, value) -> words.add(key + "=" + value));
         if (hasOtherUsers()) {
             String[] ids = container.user().split(":", -1);
-            words.addAll(List.of("setpriv", "--reuid", ids[0], "--regid", ids[1], "--clear-groups"));
+            words.addAll(
+                    List.of("setpriv", "--reuid", ids[0], "--regid", ids[1], "--clear-groups"));
         }
         words.addAll(command);
         return inNamespaces(words);

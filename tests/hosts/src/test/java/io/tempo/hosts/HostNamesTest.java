@@ -36,7 +36,9 @@ final class HostNamesTest {
         S3Server bucket = S3Server.start(network, "minio", Tls.NONE);
         String yaml =
                 ConfigFile.of(
-                        "peers.yaml", "peers: {enabled: false, log: local}", OWN_NAME.formatted("traces"));
+                        "peers.yaml",
+                        "peers: {enabled: false, log: local}",
+                        OWN_NAME.formatted("traces"));
         Container container =
                 TempoImage.container(network, "all", yaml).environment(bucket.environment());
         Host first = network.start("traces", container);
@@ -61,7 +63,12 @@ final class HostNamesTest {
                 Map.of("KAFKA_ADDRESS", kafka, "FRONTEND_ADDRESS", "query-frontend:9095");
         List<Host> servers = new ArrayList<>();
         for (String target :
-                List.of("distributor", "block-builder", "live-store", "querier", "query-frontend")) {
+                List.of(
+                        "distributor",
+                        "block-builder",
+                        "live-store",
+                        "querier",
+                        "query-frontend")) {
             String yaml =
                     ConfigFile.of(
                             "distributed.yaml",

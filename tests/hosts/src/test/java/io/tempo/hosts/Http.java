@@ -35,7 +35,9 @@ final class Http {
     /** Returns the body of a response that must have the status 200. */
     static String body(Host host, int port, String path) throws IOException, InterruptedException {
         HttpResponse<String> response = get(host, port, path);
-        assertThat(response.statusCode()).as("%s%s: %s", host, path, response.body()).isEqualTo(200);
+        assertThat(response.statusCode())
+                .as("%s%s: %s", host, path, response.body())
+                .isEqualTo(200);
         return response.body();
     }
 }

@@ -1,8 +1,8 @@
 package io.tempo.hosts;
 
-import static java.util.stream.Collectors.joining;
-
 import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.util.stream.Collectors.joining;
 
 import io.tempo.core.testing.Eventually;
 

@@ -46,7 +46,9 @@ final class LoadBalancer implements AutoCloseable {
         var _ =
                 Http.CLIENT
                         .sendAsync(request, HttpResponse.BodyHandlers.discarding())
-                        .handle((response, failure) -> failure == null && response.statusCode() == 200)
+                        .handle(
+                                (response, failure) ->
+                                        failure == null && response.statusCode() == 200)
                         .thenAccept(ready -> failures.compute(server, (_, n) -> ready ? 0 : n + 1));
     }
 
@@ -70,7 +72,8 @@ final class LoadBalancer implements AutoCloseable {
         while (true) {
             Host server = choose(servers);
             CompletableFuture<HttpResponse<String>> response =
-                    Http.CLIENT.sendAsync(request.apply(server), HttpResponse.BodyHandlers.ofString());
+                    Http.CLIENT.sendAsync(
+                            request.apply(server), HttpResponse.BodyHandlers.ofString());
             while (!lost.contains(server)) {
                 try {
                     return response.get(100, TimeUnit.MILLISECONDS);

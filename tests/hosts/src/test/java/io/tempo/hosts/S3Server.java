@@ -1,7 +1,8 @@
 package io.tempo.hosts;
 
-import io.tempo.core.testing.S3TestServer;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.core.testing.S3TestServer;
 
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
@@ -50,7 +51,12 @@ record S3Server(Host host, Tls tls) {
         }
         List<String> command = new ArrayList<>(List.of("java"));
         command.addAll(Container.SMALL_JVM);
-        command.addAll(List.of("-Dlogback.configurationFile=/logging.xml", "-cp", "/s3proxy/*", "org.gaul.s3proxy.Main"));
+        command.addAll(
+                List.of(
+                        "-Dlogback.configurationFile=/logging.xml",
+                        "-cp",
+                        "/s3proxy/*",
+                        "org.gaul.s3proxy.Main"));
         command.addAll(List.of("--properties", "/settings"));
         Container container =
                 new Container(command)

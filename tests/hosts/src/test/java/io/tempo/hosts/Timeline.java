@@ -10,7 +10,9 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** The pushes or the queries that began in a period, one for each second. Its methods wait for them. */
+/**
+ * The pushes or the queries that began in a period, one for each second. Its methods wait for them.
+ */
 record Timeline(Instant start, List<Operation> operations) {
 
     private static final int MAX_DETAIL_CHARS = 300;

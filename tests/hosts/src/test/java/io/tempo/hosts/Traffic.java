@@ -88,7 +88,10 @@ final class Traffic implements AutoCloseable {
                     Operation.start(
                             switch (number % 3) {
                                 case 0 -> () -> checkCount(Instant.now().minusSeconds(120));
-                                case 1 -> () -> checkLookup(number % 2 == 0 ? any : visible.getLast());
+                                case 1 ->
+                                        () ->
+                                                checkLookup(
+                                                        number % 2 == 0 ? any : visible.getLast());
                                 default -> () -> checkSearch(visible.getLast());
                             }));
         }
@@ -208,7 +211,8 @@ final class Traffic implements AutoCloseable {
 
     private void checkSearch(Push push) throws BadResult, IOException, InterruptedException {
         String query = encode("{ span.push = \"%d\" }".formatted(push.number));
-        int traces = get("/api/search?q=" + query, push.sent.minusSeconds(90)).path("traces").size();
+        int traces =
+                get("/api/search?q=" + query, push.sent.minusSeconds(90)).path("traces").size();
         if (traces != TRACES_PER_PUSH) {
             throw wrong("a search", push, traces, TRACES_PER_PUSH);
         }
@@ -224,12 +228,17 @@ final class Traffic implements AutoCloseable {
             throws BadResult, IOException, InterruptedException {
         String ranged =
                 "%s&start=%d&end=%d"
-                        .formatted(path, since.getEpochSecond() - 2, Instant.now().getEpochSecond());
+                        .formatted(
+                                path, since.getEpochSecond() - 2, Instant.now().getEpochSecond());
         HttpResponse<String> response =
                 balancer.send(
                         frontends,
                         to ->
-                                Http.request(to, TempoImage.HTTP_PORT, ranged, Duration.ofSeconds(35))
+                                Http.request(
+                                                to,
+                                                TempoImage.HTTP_PORT,
+                                                ranged,
+                                                Duration.ofSeconds(35))
                                         .build());
         Optional<String> partial = response.headers().firstValue("x-tempo-partial");
         if (response.statusCode() != 200 && response.statusCode() != 404) {

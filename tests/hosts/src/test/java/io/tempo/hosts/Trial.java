@@ -74,7 +74,9 @@ final class Trial {
         return this;
     }
 
-    /** Expects that by the end of the fault, a server has logged a warning and a metric shows it. */
+    /**
+     * Expects that by the end of the fault, a server has logged a warning and a metric shows it.
+     */
     Trial reportedBy(Host server, String metric) {
         logLengths.put(server, 0);
         checks.add(
@@ -136,7 +138,8 @@ final class Trial {
                     .as("%s", during)
                     .isLessThanOrEqualTo(maxDegradedSeconds);
         }
-        Stream.of(laterPushes, laterQueries).forEach(some -> checkNormal(some, MAX_RECOVERY_SECONDS));
+        Stream.of(laterPushes, laterQueries)
+                .forEach(some -> checkNormal(some, MAX_RECOVERY_SECONDS));
         assertThat(unreported).as("what the servers that were cut off do not report").isEmpty();
     }
 

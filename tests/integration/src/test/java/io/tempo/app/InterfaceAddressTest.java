@@ -21,8 +21,12 @@ import java.util.List;
 /** Binds every listener to an address of this machine that is not loopback, and sends nothing. */
 final class InterfaceAddressTest {
 
-    private static final String YAML =
-            """
+    @Test
+    void everyListenerStartsOnTheAddressOfANetworkInterface(@TempDir Path folder) throws Exception {
+        InetAddress address = interfaceAddress();
+        String host = NetUtil.toAddressString(address);
+        String yaml = 
+"""
             server: {http_listen_address: "%1$s", http_listen_port: 0,
               grpc_listen_address: "%1$s", grpc_listen_port: 0}
             internal_server: {enable: true, http_listen_address: "%1$s", http_listen_port: 0}
@@ -38,13 +42,7 @@ final class InterfaceAddressTest {
                     thrift_binary: {endpoint: "%2$s"}
             live_store: {wal: {path: "%3$s/live"}}
             storage: {trace: {backend: local, local: {path: "%3$s/blocks"}}}
-            """;
-
-    @Test
-    void everyListenerStartsOnTheAddressOfANetworkInterface(@TempDir Path folder) throws Exception {
-        InetAddress address = interfaceAddress();
-        String host = NetUtil.toAddressString(address);
-        String yaml = YAML.formatted(host, NetUtil.toSocketAddressString(host, 0), folder);
+            """.formatted(host, NetUtil.toSocketAddressString(host, 0), folder);
         try (TempoProcess tempo = TempoProcess.start(ConfigLoader.loadYaml("test.yaml", yaml))) {
             List<InetSocketAddress> bound =
                     tempo.servers().stream()

@@ -42,7 +42,8 @@ final class CatalogCache {
      *
      * @param isKnown false if no read has succeeded yet
      */
-    private record Entry(IndexCatalog catalog, boolean isKnown, long readNanos) implements Cacheable {
+    private record Entry(IndexCatalog catalog, boolean isKnown, long readNanos)
+            implements Cacheable {
         @Override
         public long memoryBytes() {
             return catalog.memoryBytes();

@@ -513,8 +513,8 @@ public final class IndexStore {
     }
 
     /**
-     * Drops what is cached of files that were made from other blocks than these. Catalogs stay, since
-     * they hold no values of spans.
+     * Drops what is cached of files that were made from other blocks than these. Catalogs stay,
+     * since they hold no values of spans.
      */
     public void retainCached(BiPredicate<TenantId, UUID> live) {
         cache.retain(

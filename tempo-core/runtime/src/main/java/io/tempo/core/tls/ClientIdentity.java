@@ -15,7 +15,9 @@ import javax.net.ssl.X509ExtendedKeyManager;
 /** A client's certificate and key, which are read again for each handshake. Thread-safe. */
 final class ClientIdentity extends X509ExtendedKeyManager {
 
-    /** A handshake gets the key and the certificate by separate calls, so each pair has an alias. */
+    /**
+     * A handshake gets the key and the certificate by separate calls, so each pair has an alias.
+     */
     private record Aliased(String alias, TlsKeyPair pair) {}
 
     private final RenewablePem<Aliased> files;

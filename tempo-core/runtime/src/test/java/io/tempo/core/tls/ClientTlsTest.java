@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.List;
+
 import javax.net.ssl.X509KeyManager;
 
 class ClientTlsTest {

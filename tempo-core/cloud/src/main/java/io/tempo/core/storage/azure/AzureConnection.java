@@ -233,7 +233,8 @@ final class AzureConnection {
         private void record(HttpPipelineCallContext context, HttpResponse response, long began) {
             String method = context.getHttpRequest().getHttpMethod().name();
             metrics.answered(method, response.getStatusCode(), began);
-            context.getData(PROGRESS).ifPresent(read -> ((ReadProgress) read).continuesUnobserved());
+            context.getData(PROGRESS)
+                    .ifPresent(read -> ((ReadProgress) read).continuesUnobserved());
         }
     }
 }

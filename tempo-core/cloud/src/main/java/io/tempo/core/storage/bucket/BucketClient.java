@@ -62,7 +62,8 @@ final class BucketClient implements AutoCloseable {
         this.bucket = bucket;
         this.settings = settings;
         this.outage =
-                new OutageWatch(bucket.url() + " at " + bucket.endpoint(), stall, System.nanoTime());
+                new OutageWatch(
+                        bucket.url() + " at " + bucket.endpoint(), stall, System.nanoTime());
         this.probe = new BucketProbe(bucket, settings.prefix(), outage, stall);
         this.reads = new WatchedReads(outage, probe, stall, metrics.hedged());
         this.failures = metrics.failures();

@@ -77,7 +77,10 @@ final class OutageWatch {
         long silence = silenceNanos(began, now);
         if (hasAnswered && silence >= Math.max(3 * stall.toNanos(), 2 * latencyNanos)) {
             String reason = "no response for %d s".formatted(Duration.ofNanos(silence).toSeconds());
-            begin(new Down(new BucketException(BucketException.Kind.TRANSIENT, reason, null), true));
+            begin(
+                    new Down(
+                            new BucketException(BucketException.Kind.TRANSIENT, reason, null),
+                            true));
         }
     }
 

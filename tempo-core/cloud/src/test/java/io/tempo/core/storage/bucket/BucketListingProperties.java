@@ -46,7 +46,11 @@ class BucketListingProperties {
                                 (_, _, args) ->
                                         args == null
                                                 ? null
-                                                : page(names, (Listing) args[0], inclusive, random));
+                                                : page(
+                                                        names,
+                                                        (Listing) args[0],
+                                                        inclusive,
+                                                        random));
         BackoffConfig backoff = new BackoffConfig(Duration.ZERO, Duration.ZERO);
         BucketSettings settings =
                 new BucketSettings(
