@@ -31,6 +31,11 @@ final class TagValueReader {
         this.out = out;
     }
 
+    /** Whether {@link #read} can find values of an intrinsic. */
+    static boolean reads(Intrinsic intrinsic) {
+        return column(intrinsic) != null;
+    }
+
     void read(Field field) {
         switch (field) {
             case Attribute attribute -> {
@@ -46,22 +51,30 @@ final class TagValueReader {
     }
 
     private void read(Intrinsic intrinsic) {
-        switch (intrinsic) {
-            case NAME -> readText(StringField.SPAN_NAME, selection.spans());
-            case STATUS_MESSAGE -> readText(StringField.SPAN_STATUS_MESSAGE, selection.spans());
-            case SPAN_OUTCOME -> readText(StringField.SPAN_OUTCOME, selection.spans());
-            case ROOT_NAME -> readText(StringField.TRACE_ROOT_NAME, selection.traces());
-            case ROOT_SERVICE_NAME -> readText(StringField.TRACE_ROOT_SERVICE, selection.traces());
-            case EVENT_NAME ->
-                    readText(StringField.EVENT_NAME, selection.owners(AttributeScope.EVENT));
-            case INSTRUMENTATION_NAME ->
-                    readText(
-                            StringField.SCOPE_NAME,
-                            selection.owners(AttributeScope.INSTRUMENTATION));
-            case INSTRUMENTATION_VERSION ->
-                    readText(
-                            StringField.SCOPE_VERSION,
-                            selection.owners(AttributeScope.INSTRUMENTATION));
+        if (reads(intrinsic)) {
+            readText(
+                    column(intrinsic),
+                    switch (intrinsic.level()) {
+                        case SPAN -> selection.spans();
+                        case TRACE -> selection.traces();
+                        case EVENT -> selection.owners(AttributeScope.EVENT);
+                        case LINK -> selection.owners(AttributeScope.LINK);
+                        case INSTRUMENTATION -> selection.owners(AttributeScope.INSTRUMENTATION);
+                    });
+        }
+    }
+
+    /** Null if the values of the intrinsic are not listed. */
+    private static StringField column(Intrinsic intrinsic) {
+        return switch (intrinsic) {
+            case NAME -> StringField.SPAN_NAME;
+            case STATUS_MESSAGE -> StringField.SPAN_STATUS_MESSAGE;
+            case SPAN_OUTCOME -> StringField.SPAN_OUTCOME;
+            case ROOT_NAME -> StringField.TRACE_ROOT_NAME;
+            case ROOT_SERVICE_NAME -> StringField.TRACE_ROOT_SERVICE;
+            case EVENT_NAME -> StringField.EVENT_NAME;
+            case INSTRUMENTATION_NAME -> StringField.SCOPE_NAME;
+            case INSTRUMENTATION_VERSION -> StringField.SCOPE_VERSION;
             // Words of the language, too many values to choose from, or not data at all.
             case STATUS,
                     KIND,
@@ -83,8 +96,8 @@ final class TagValueReader {
                     EVENT_TIME_SINCE_START,
                     LINK_TRACE_ID,
                     LINK_SPAN_ID,
-                    PARENT -> {}
-        }
+                    PARENT -> null;
+        };
     }
 
     private void readText(StringField field, Bits owners) {

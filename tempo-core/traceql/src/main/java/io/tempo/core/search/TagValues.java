@@ -165,6 +165,11 @@ public final class TagValues {
         return field;
     }
 
+    /** Whether tables can add values. Those of other fields are keywords, or are not listed. */
+    public boolean dependsOnData() {
+        return !(field instanceof IntrinsicField named) || TagValueReader.reads(named.intrinsic());
+    }
+
     /** Adds values that were collected elsewhere. */
     public void addAll(Collection<TypedValue> found) {
         found.forEach(this::add);

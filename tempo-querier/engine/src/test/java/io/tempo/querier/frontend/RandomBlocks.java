@@ -206,6 +206,7 @@ final class RandomBlocks {
                                 "rootName",
                                 "rootServiceName",
                                 "statusMessage",
+                                "span:outcome",
                                 "event:name",
                                 "instrumentation:version",
                                 "resource.service.name"))

@@ -229,6 +229,9 @@ public final class IndexSearch {
 
     /** As {@link #collect(BitSet, TagNames)}, for the values of a tag. */
     public BitSet collect(BitSet rowGroups, TagValues values) throws IOException {
+        if (needsScan(values)) {
+            return new BitSet();
+        }
         Summary summary = Summary.of(file);
         List<String> names = names(summary, values.field());
         BitSet listed = RowGroups.copy(rowGroups);
@@ -248,6 +251,9 @@ public final class IndexSearch {
 
     /** The given row groups that may have a value which has not been collected. */
     public BitSet withOtherThan(BitSet among, TagValues values) throws IOException {
+        if (needsScan(values)) {
+            return RowGroups.copy(among);
+        }
         Summary summary = Summary.of(file);
         BitSet kept = RowGroups.without(among, summary.coverage().fields());
         for (String name : names(summary, values.field())) {
@@ -312,6 +318,11 @@ public final class IndexSearch {
     /** The given row groups of a day file whose own indexes list more names of tags. */
     public BitSet withLostNames(BitSet among) throws IOException {
         return LostValues.of(file).among(among, List.of());
+    }
+
+    /** Whether spans have values of a tag that no summary lists, such as {@code span:outcome}. */
+    private static boolean needsScan(TagValues values) {
+        return values.dependsOnData() && FieldNames.of(values.field()).isEmpty();
     }
 
     /**
