@@ -1,5 +1,7 @@
 package io.tempo.querier.frontend;
 
+import static java.util.stream.Collectors.toSet;
+
 import com.google.common.collect.Sets;
 
 import io.tempo.core.block.BlockMeta;
@@ -26,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
@@ -46,6 +49,9 @@ final class SeriesMerger implements Merger {
     private PartialSeries all;
     private Optional<ScanSample> sample = Optional.empty();
     private final List<String> warningsOfSample = new ArrayList<>();
+
+    /** The blocks whose rollups have split traces that this query cannot subtract. */
+    private Predicate<BlockMeta> mustBeScanned = _ -> false;
 
     /** The answer has at most {@code maxSeries} series; 0 for no limit. */
     SeriesMerger(QuerySession session, SeriesTask task, int maxSeries) {
@@ -88,7 +94,13 @@ final class SeriesMerger implements Merger {
         if (plan.join() != JoinStrategy.Simple.NONE) {
             List<Sources> joined =
                     plan.join() == JoinStrategy.Simple.DUPLICATES ? duplicates : session.sources();
-            jobs = withJoins(jobs, answered, joined, partial);
+            Optional<List<PlannedJob>> withJoins = withJoins(jobs, answered, joined, partial);
+            if (withJoins.isEmpty()) {
+                session.ranAgain("rollups have added up fragments of split traces");
+                all = task.plan().empty(session::hold);
+                return answer(partial);
+            }
+            jobs = withJoins.get();
         }
         session.run(
                 task, jobs, this, run -> partial.changed(() -> finish(complete.applyAsInt(run))));
@@ -114,7 +126,11 @@ final class SeriesMerger implements Merger {
         Set<BlockMeta> answered = Sets.newIdentityHashSet();
         BlockSelector selector = session.selector();
         for (BlockSelection blocks : List.of(stored, selector.allLocal(session.recent(), task))) {
-            selector.addRollups(blocks, task, found -> all.add(((Answer.Series) found).series()));
+            selector.addRollups(
+                    blocks,
+                    task,
+                    mustBeScanned,
+                    found -> all.add(((Answer.Series) found).series()));
             answered.addAll(blocks.answered());
         }
         return answered::contains;
@@ -132,8 +148,11 @@ final class SeriesMerger implements Merger {
      * The scans without split traces, and the jobs that join these. Rollups have counted their
      * fragments, so that is subtracted first. If the split traces take several rounds, all but the
      * last are run here.
+     *
+     * @return empty if the function cannot subtract, so that the query must begin again without the
+     *     rollups of {@link #mustBeScanned}
      */
-    private List<PlannedJob> withJoins(
+    private Optional<List<PlannedJob>> withJoins(
             List<PlannedJob> scans,
             Predicate<BlockMeta> answered,
             List<Sources> joined,
@@ -142,6 +161,16 @@ final class SeriesMerger implements Merger {
         SplitTraces split = new SplitTraces(new SessionSplitContext(session, joined), task);
         while (true) {
             List<PlannedJob> joins = split.findMore(Integer.MAX_VALUE, _ -> true);
+            if (!task.plan().canSubtract() && split.blocksWithFragments().anyMatch(answered)) {
+                Set<UUID> shared =
+                        split.blocksWithFragments().map(BlockMeta::blockId).collect(toSet());
+                // Later rounds may find more, and each would begin the query again.
+                mustBeScanned =
+                        split.isComplete()
+                                ? mustBeScanned.or(block -> shared.contains(block.blockId()))
+                                : _ -> true;
+                return Optional.empty();
+            }
             session.runInOrder(
                     split.fragmentsIn(answered),
                     (_, result) -> all.subtract(task.answerOf(result).series()));
@@ -151,7 +180,7 @@ final class SeriesMerger implements Merger {
                             .sorted(PlannedJob.NEWEST_FIRST)
                             .toList();
             if (split.isComplete()) {
-                return jobs;
+                return Optional.of(jobs);
             }
             int none = firstIntervalAfter(Long.MAX_VALUE);
             session.run(task, jobs, this, _ -> partial.changed(() -> finish(none)));

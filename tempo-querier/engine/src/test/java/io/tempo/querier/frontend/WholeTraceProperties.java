@@ -167,6 +167,41 @@ final class WholeTraceProperties {
     }
 
     @Example
+    void sumsScanOnlyTheIndexedBlocksThatShareATrace() throws Exception {
+        IndexKit kit = new IndexKit();
+        for (int block = 1; block <= 3; block++) {
+            TestSpans spans = new TestSpans();
+            spans.begin(block == 3 ? 2 : 1, block, block == 2 ? 1 : 0)
+                    .time(START + 40 * MINUTE, block * MINUTE)
+                    .end();
+            kit.write(spans.columns());
+        }
+        kit.indexAll();
+        List<Scope> scanned = new CopyOnWriteArrayList<>();
+        kit.onJob(
+                job -> {
+                    if (job instanceof Job.Scan && job.task() instanceof SeriesTask) {
+                        scanned.add(job.scope());
+                    }
+                });
+        TimeAxis hour = TimeAxis.instant(START + 30 * MINUTE, START + 90 * MINUTE);
+        SeriesTask task =
+                new SeriesTask(
+                        "{ } | sum_over_time(duration) by (span:service)",
+                        new MetricsRequest(hour, true, 0, 1L << 30));
+        try (IndexKit.Server server = kit.server()) {
+            MetricsAnswer answer =
+                    server.frontend.metrics(FrontendKit.query(), task, 0, unwanted());
+
+            assertThat(answer.series()).hasSize(1);
+            assertThat(answer.series().getFirst().values()).containsExactly(360);
+            assertThat(scanned.toString())
+                    .contains(kit.live.getFirst().blockId().toString())
+                    .doesNotContain(kit.live.getLast().blockId().toString());
+        }
+    }
+
+    @Example
     void aSearchBehindABacklogReadsInProportionToIt() throws Exception {
         assertThat(bytesBehindBacklog(24_000)).isLessThan(5 * bytesBehindBacklog(6_000));
     }

@@ -156,6 +156,18 @@ public final class MetricsPlan {
         return all;
     }
 
+    /** Whether {@link PartialSeries#subtract} works: all functions only count spans. */
+    public boolean canSubtract() {
+        return units.stream()
+                .allMatch(
+                        unit ->
+                                unit.function() instanceof MetricsFunction.OverTime over
+                                        && switch (over.function()) {
+                                            case RATE, COUNT_OVER_TIME, HISTOGRAM_OVER_TIME, QUANTILE_OVER_TIME -> true;
+                                            case MIN_OVER_TIME, MAX_OVER_TIME, SUM_OVER_TIME, AVG_OVER_TIME -> false;
+                                        });
+    }
+
     /** Whether sampled spans count for those that were left out. */
     public boolean extrapolates() {
         return units.stream().anyMatch(MetricsUnit::extrapolated);

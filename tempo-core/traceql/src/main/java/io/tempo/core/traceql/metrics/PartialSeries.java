@@ -58,8 +58,8 @@ public final class PartialSeries {
     /**
      * Takes back spans that were added before. Series without any spans are left out of the answer.
      *
-     * @throws UnsupportedOperationException unless the query has only counts, histograms and
-     *     quantiles
+     * @throws UnsupportedOperationException unless the plan {@linkplain MetricsPlan#canSubtract can
+     *     subtract}
      */
     public void subtract(PartialSeries other) {
         for (int u = 0; u < units.size(); u++) {

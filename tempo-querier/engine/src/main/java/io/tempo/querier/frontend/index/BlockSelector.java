@@ -133,16 +133,26 @@ public final class BlockSelector {
         run(selection, selection.toAsk(), query, _ -> {});
     }
 
-    /** Passes on the series that rollups have, and takes those blocks out of the selection. */
-    public void addRollups(BlockSelection selection, SeriesTask task, Consumer<Answer> series)
+    /**
+     * Passes on the series that rollups have, and takes those blocks out of the selection.
+     *
+     * @param scanned the blocks whose rollups must not be used
+     */
+    public void addRollups(
+            BlockSelection selection,
+            SeriesTask task,
+            Predicate<BlockMeta> scanned,
+            Consumer<Answer> series)
             throws InterruptedException {
         Optional<RollupQuery> query = RollupQuery.of(task.plan());
         if (task.isOfSubset() || query.isEmpty()) {
             return;
         }
-        run(selection, selection.toAsk(), new IndexQuery.Rollups(task, false), series);
+        List<BlockMeta> asked = selection.toAsk().stream().filter(scanned.negate()).toList();
+        run(selection, asked, new IndexQuery.Rollups(task, false), series);
         if (query.get().withAnyExemplars().isPresent()) {
             List<BlockMeta> left = new ArrayList<>(selection.toAsk());
+            left.removeIf(scanned);
             left.removeIf(spread(left, ReadBudget.EXEMPLAR_BLOCKS)::contains);
             run(selection, left, new IndexQuery.Rollups(task, true), series);
         }

@@ -266,6 +266,11 @@ public final class SplitTraces {
         return found.containsKey(source) ? found.get(source).traces() : TraceIds.NONE;
     }
 
+    /** Returns the blocks that have fragments of the last round. */
+    public Stream<BlockMeta> blocksWithFragments() {
+        return fresh.values().stream().flatMap(share -> share.source().block().stream());
+    }
+
     /**
      * Returns the jobs that evaluate each fragment of the last round in some blocks as if it were a
      * whole trace.
