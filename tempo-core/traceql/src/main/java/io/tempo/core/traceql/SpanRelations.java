@@ -254,7 +254,7 @@ public final class SpanRelations {
                 && !relates(condition);
     }
 
-    /** Conditions on events and links stay apart: whether they share one depends on the query. */
+    /** Conditions on events and links stay apart: whether they share one depends on the filter. */
     private static boolean isOfSpan(Field field) {
         return !field.text().startsWith(Scope.EVENT.word())
                 && !field.text().startsWith(Scope.LINK.word());

@@ -13,6 +13,7 @@ import io.tempo.core.traceql.FieldExpression.NotExists;
 import io.tempo.core.traceql.FieldExpression.UnaryOperation;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Scope;
+import io.tempo.core.traceql.SpanRelations;
 import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.UnaryOperator;
 
@@ -69,8 +70,8 @@ public final class NaiveEvaluator {
     }
 
     /** The int, float or duration (in nanoseconds) that a span has in a field; NaN without one. */
-    public double number(Field field, Model span) {
-        return switch (evaluate(field, span)) {
+    public double number(Field field, FieldExpression filter, Model span) {
+        return switch (matched(field, filter, span)) {
             case Long l -> l;
             case Double d -> d;
             case Duration d -> d.nanos;
@@ -79,8 +80,8 @@ public final class NaiveEvaluator {
     }
 
     /** Type and text of the scalar that a span has in a field; null without one. */
-    public String text(Field field, Model span) {
-        return switch (evaluate(field, span)) {
+    public String text(Field field, FieldExpression filter, Model span) {
+        return switch (matched(field, filter, span)) {
             case null -> null;
             case String s -> "text " + s;
             case Long l -> "int " + l;
@@ -90,6 +91,53 @@ public final class NaiveEvaluator {
             case List<?> list -> "text nil";
             case Object nothing -> null;
         };
+    }
+
+    /** The value that a filter without nested logic has matched. */
+    private Object matched(Field field, FieldExpression filter, Model span) {
+        this.filter = filter;
+        boolean all = isConjunction(filter);
+        List<FieldExpression> conditions =
+                SpanRelations.operands(filter, all ? Operator.AND : Operator.OR);
+        if (!mentions(field, Scope.EVENT)) {
+            return element(field, conditions, span);
+        }
+        List<FieldExpression> ofEvents = take(new ArrayList<>(conditions), Scope.EVENT);
+        List<Child> events = new ArrayList<>();
+        for (Child child : span.events()) {
+            long met = ofEvents.stream().filter(c -> one(List.of(c), span, child, null)).count();
+            if (all ? met == ofEvents.size() : met > 0) {
+                events.add(child);
+            }
+        }
+        Object value = null;
+        for (Child child : events.isEmpty() ? span.events() : events) {
+            event = child;
+            value = value == null ? element(field, conditions, span) : value;
+            event = null;
+        }
+        return value;
+    }
+
+    private Object element(Field field, List<FieldExpression> conditions, Model span) {
+        Object value = evaluate(field, span);
+        for (Object element : value instanceof List<?> list ? list : List.of()) {
+            for (FieldExpression condition : conditions) {
+                if (condition instanceof BinaryOperation(var op, Attribute a, Literal right, _)
+                        && isSame(a, (Attribute) field)
+                        && value.equals(evaluate(a, span))
+                        && compare(op, element, literal(right.value()))) {
+                    return element;
+                }
+            }
+        }
+        return value;
+    }
+
+    private static boolean isSame(Attribute a, Attribute b) {
+        return a.text().equals(b.text())
+                || a.text().replaceFirst("^(span|resource)", "").equals(b.text())
+                || b.text().replaceFirst("^(span|resource)", "").equals(a.text());
     }
 
     private boolean holds(FieldExpression e, Model span) {
@@ -108,7 +156,7 @@ public final class NaiveEvaluator {
     private static List<FieldExpression> take(List<FieldExpression> leaves, Scope scope) {
         List<FieldExpression> taken = new ArrayList<>();
         for (FieldExpression leaf : leaves) {
-            if (mentions(leaf, scope) && isPlain(leaf)) {
+            if (mentions(leaf, scope) && !(leaf instanceof UnaryOperation)) {
                 taken.add(leaf);
             }
         }
@@ -116,7 +164,7 @@ public final class NaiveEvaluator {
         return taken;
     }
 
-    /** A field beside a literal: what has to hold for one and the same event. */
+    /** A field beside a literal. */
     private static boolean isPlain(FieldExpression e) {
         return switch (e) {
             case BinaryOperation b ->
@@ -133,8 +181,6 @@ public final class NaiveEvaluator {
             case BinaryOperation b when b.operator() == Operator.AND ->
                     isConjunction(b.left()) && isConjunction(b.right());
             case BinaryOperation b -> b.operator() != Operator.OR;
-            case UnaryOperation u -> false;
-            case Field f -> false;
             default -> true;
         };
     }

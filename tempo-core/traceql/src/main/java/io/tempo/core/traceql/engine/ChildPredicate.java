@@ -1,12 +1,13 @@
 package io.tempo.core.traceql.engine;
 
+import io.tempo.core.traceql.FieldExpression;
+
 import java.util.ArrayList;
 import java.util.List;
 
 /**
  * Several conditions on events (or on links) that one and the same event of a span has to meet
- * (specification 4.8: a filter that is a pure conjunction). Conditions are fields beside literals; an expression of several
- * fields holds by itself, for any event.
+ * (specification 4.8: a filter that is a pure conjunction).
  */
 final class ChildPredicate extends Predicate {
 
@@ -14,17 +15,27 @@ final class ChildPredicate extends Predicate {
     private final Level level;
     private final List<FieldPredicate> conditions = new ArrayList<>();
 
+    /** Conditions that are more than a test of one field, and so are evaluated event by event. */
+    private final List<FieldExpression> expressions = new ArrayList<>();
+
+    private int cost;
+
     ChildPredicate(TableContext context, Level level) {
         this.context = context;
         this.level = level;
     }
 
-    void add(FieldPredicate condition) {
-        conditions.add(condition);
+    void add(FieldExpression condition, Predicate bound) {
+        if (bound instanceof FieldPredicate field) {
+            conditions.add(field);
+        } else {
+            expressions.add(condition);
+        }
+        cost += bound.cost();
     }
 
     int size() {
-        return conditions.size();
+        return conditions.size() + expressions.size();
     }
 
     @Override
@@ -45,6 +56,31 @@ final class ChildPredicate extends Predicate {
             }
         }
         FieldPredicate.retainWithAny(spans, context.starts(level), children);
+        if (!expressions.isEmpty() && !spans.isEmpty()) {
+            retainByExpressions(spans, children);
+        }
+    }
+
+    private void retainByExpressions(Bits spans, Bits children) {
+        List<ValueNode> nodes = expressions.stream().map(e -> ValueNode.bind(context, e)).toList();
+        int[] starts = context.starts(level);
+        Cursor at = new Cursor();
+        Cell cell = new Cell();
+        for (int s = spans.next(0); s < spans.size(); s = spans.next(s + 1)) {
+            at.span = s;
+            boolean holds = false;
+            for (int c = starts[s]; c < starts[s + 1] && !holds; c++) {
+                at.setChild(level, c);
+                holds = children.get(c);
+                for (int n = 0; n < nodes.size() && holds; n++) {
+                    nodes.get(n).evaluate(at, cell);
+                    holds = cell.isTrue();
+                }
+            }
+            if (!holds) {
+                spans.clear(s);
+            }
+        }
     }
 
     @Override
@@ -59,10 +95,6 @@ final class ChildPredicate extends Predicate {
 
     @Override
     int cost() {
-        int sum = 0;
-        for (FieldPredicate condition : conditions) {
-            sum += condition.cost();
-        }
-        return sum;
+        return cost;
     }
 }

@@ -30,10 +30,6 @@ final class FieldPredicate extends Predicate {
         this.isBoolean = isBoolean;
     }
 
-    Level level() {
-        return column.level();
-    }
-
     /** Clears the bits of the owners that fail; not for unscoped attributes. */
     void retainOwners(Bits owners) {
         test.bind(context, column).retain(owners);

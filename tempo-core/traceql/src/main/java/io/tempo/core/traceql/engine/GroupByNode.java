@@ -15,13 +15,15 @@ final class GroupByNode extends StageNode {
 
     private final TableContext context;
     private final Stage.GroupBy by;
+    private final List<Stage> before;
     private final String key;
     private ValueNode expression;
     private final Cell cell = new Cell();
 
-    GroupByNode(TableContext context, Stage.GroupBy by) {
+    GroupByNode(TableContext context, Stage.GroupBy by, List<Stage> before) {
         this.context = context;
         this.by = by;
+        this.before = before;
         this.key = by.text();
     }
 
@@ -33,7 +35,11 @@ final class GroupByNode extends StageNode {
     @Override
     List<SpanSet> apply(List<SpanSet> sets) {
         if (expression == null) {
-            expression = ValueNode.bind(context, by.expression());
+            expression =
+                    ValueNode.bind(
+                            context,
+                            by.expression(),
+                            field -> MatchedSource.withWholeArrays(context, field, before));
         }
         List<SpanSet> result = new ArrayList<>();
         for (SpanSet set : sets) {

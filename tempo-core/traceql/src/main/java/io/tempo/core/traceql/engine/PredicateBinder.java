@@ -21,22 +21,20 @@ import java.util.List;
 final class PredicateBinder {
 
     private final TableContext context;
-    private final boolean sameChild;
 
-    /**
-     * @param sameChild whether, in a filter that is a pure conjunction, one event (link) has to
-     *     meet all conditions on events (links)
-     */
-    PredicateBinder(TableContext context, boolean sameChild) {
+    PredicateBinder(TableContext context) {
         this.context = context;
-        this.sameChild = sameChild;
     }
 
+    /** Binds the whole expression of a filter. */
     Predicate bind(FieldExpression expression) {
-        if (sameChild && isConjunction(expression)) {
-            return bindConjunction(expression);
-        }
-        return bind(expression, false);
+        List<FieldExpression> conditions = Conjunctions.conditions(expression);
+        return conditions.size() > 1 ? bindConjunction(conditions) : bind(expression, false);
+    }
+
+    /** Binds an operand of {@code &&} or {@code ||}, whose conditions share no event or link. */
+    Predicate bindOperand(FieldExpression expression) {
+        return bind(expression, true);
     }
 
     private Predicate bind(FieldExpression expression, boolean inLogical) {
@@ -154,40 +152,18 @@ final class PredicateBinder {
         return new Predicate.Or(operands.toArray(Predicate[]::new));
     }
 
-    /** Whether an expression is comparisons joined by {@code &&} alone. */
-    private static boolean isConjunction(FieldExpression expression) {
-        return SpanRelations.operands(expression, Operator.AND).stream()
-                .allMatch(PredicateBinder::isComparison);
-    }
-
-    private static boolean isComparison(FieldExpression expression) {
-        return switch (expression) {
-            case BinaryOperation binary ->
-                    binary.operator() == Operator.AND
-                            ? isConjunction(expression)
-                            : !binary.operator().isLogical();
-            case Exists exists -> true;
-            case NotExists not -> true;
-            case Literal literal -> true;
-            case Words words -> true;
-            case Field field -> false;
-            case UnaryOperation unary -> false;
-        };
-    }
-
-    private Predicate bindConjunction(FieldExpression expression) {
-        List<Predicate> leaves = new ArrayList<>();
-        flatten(expression, Operator.AND, leaves);
+    private Predicate bindConjunction(List<FieldExpression> conditions) {
         ChildPredicate events = new ChildPredicate(context, Level.EVENT);
         ChildPredicate links = new ChildPredicate(context, Level.LINK);
         List<Predicate> operands = new ArrayList<>();
-        for (Predicate leaf : leaves) {
-            if (leaf instanceof FieldPredicate field && field.level() == Level.EVENT) {
-                events.add(field);
-            } else if (leaf instanceof FieldPredicate field && field.level() == Level.LINK) {
-                links.add(field);
+        for (FieldExpression condition : conditions) {
+            Predicate bound = bindOperand(condition);
+            if (Conjunctions.tests(condition, Level.EVENT)) {
+                events.add(condition, bound);
+            } else if (Conjunctions.tests(condition, Level.LINK)) {
+                links.add(condition, bound);
             } else {
-                operands.add(leaf);
+                operands.add(bound);
             }
         }
         if (events.size() > 0) {

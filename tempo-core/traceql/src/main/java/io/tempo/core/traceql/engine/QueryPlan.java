@@ -29,7 +29,6 @@ public final class QueryPlan {
     private final Pipeline pipeline;
     private final CompiledRegexes regexes = new CompiledRegexes();
     private final DisplayedFields displayed;
-    private final boolean sameChild;
     private final LogRecordConditions records;
 
     private QueryPlan(Pipeline pipeline) {
@@ -40,7 +39,6 @@ public final class QueryPlan {
         this.pipeline = pipeline;
         this.records = new LogRecordConditions(pipeline, furtherRecords);
         this.displayed = DisplayedFields.of(pipeline, regexes);
-        this.sameChild = isConjunctive(pipeline);
     }
 
     /**
@@ -136,16 +134,6 @@ public final class QueryPlan {
         return !displayed.words().isEmpty();
     }
 
-    /** Whether the pipeline only filters and selects, so that conditions can share an event. */
-    private static boolean isConjunctive(Pipeline pipeline) {
-        for (Stage stage : pipeline.stages()) {
-            if (!(stage instanceof SpansetFilter) && !(stage instanceof Stage.Select)) {
-                return false;
-            }
-        }
-        return true;
-    }
-
     /**
      * Whether a table may have matches, by its statistics, dictionaries and bloom filters. The
      * window is as for {@link #evaluate}.
@@ -155,7 +143,7 @@ public final class QueryPlan {
             return false;
         }
         TableContext context = new TableContext(view(table), regexes, records, () -> false);
-        return !new StageNode.Sequence(context, pipeline, sameChild).isImpossible();
+        return !new StageNode.Sequence(context, pipeline, List.of()).isImpossible();
     }
 
     /** The columns that {@link #evaluate} is expected to read, in a new list. */
@@ -192,6 +180,6 @@ public final class QueryPlan {
     public TableEvaluation evaluate(
             TraceTable table, long startNanos, long endNanos, BooleanSupplier cancelled) {
         TableContext context = new TableContext(view(table), regexes, records, cancelled);
-        return new TableEvaluation(context, pipeline, displayed, sameChild, startNanos, endNanos);
+        return new TableEvaluation(context, pipeline, displayed, startNanos, endNanos);
     }
 }

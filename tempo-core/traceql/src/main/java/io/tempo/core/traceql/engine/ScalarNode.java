@@ -2,7 +2,10 @@ package io.tempo.core.traceql.engine;
 
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.ScalarExpression;
+import io.tempo.core.traceql.Stage;
 import io.tempo.core.traceql.Static;
+
+import java.util.List;
 
 /**
  * A side of a scalar filter, bound to a table: a number computed from a spanset. For one thread.
@@ -23,16 +26,16 @@ abstract class ScalarNode {
     /** The scalar of {@code frame.input}; nil if there is none. */
     abstract void evaluate(Frame frame, Cell out);
 
-    static ScalarNode bind(TableContext context, ScalarExpression expression) {
+    static ScalarNode bind(TableContext context, ScalarExpression expression, List<Stage> before) {
         return switch (expression) {
             case ScalarExpression.ScalarLiteral literal -> new Constant(literal.value());
             case ScalarExpression.Aggregate aggregate ->
-                    new OfSpans(aggregate.text(), new Aggregator(context, aggregate));
+                    new OfSpans(aggregate.text(), new Aggregator(context, aggregate, before));
             case ScalarExpression.ScalarOperation operation ->
                     new Operation(
                             operation.operator(),
-                            bind(context, operation.left()),
-                            bind(context, operation.right()));
+                            bind(context, operation.left(), before),
+                            bind(context, operation.right(), before));
             case ScalarExpression.PipelineAggregate _ ->
                     throw new IllegalArgumentException("validation refuses " + expression.text());
         };

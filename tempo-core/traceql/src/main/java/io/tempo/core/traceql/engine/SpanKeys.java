@@ -8,6 +8,8 @@ import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
 import io.tempo.core.traceql.Intrinsic;
 
+import java.util.Optional;
+
 /**
  * Small numbers that stand for the values of one field, so that spans can be grouped by it without
  * a look at the values. Keys are of one table, and equal only for equal values; one value may have
@@ -39,8 +41,11 @@ public abstract class SpanKeys {
      */
     public abstract Value value(int key);
 
-    static SpanKeys of(TableContext context, Field field) {
-        SpanKeys keys = ofValues(context, field);
+    /**
+     * @param matched reads the field instead, where filters choose among its values
+     */
+    static SpanKeys of(TableContext context, Field field, Optional<FieldSource> matched) {
+        SpanKeys keys = matched.isPresent() ? new OfSource(matched.get()) : ofValues(context, field);
         boolean ofEvents =
                 field instanceof IntrinsicField intrinsic
                         && intrinsic.intrinsic() == Intrinsic.EVENT_NAME;

@@ -73,6 +73,10 @@ public abstract class SpanNumbers {
         return new OfSource(FieldSource.of(context, field));
     }
 
+    static SpanNumbers of(FieldSource source) {
+        return new OfSource(source);
+    }
+
     private static boolean isSingle(Level level) {
         return switch (level) {
             case SPAN, TRACE, RESOURCE, SCOPE -> true;

@@ -5,6 +5,7 @@ import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
 import io.tempo.core.traceql.SpansetExpression.SpansetOperation;
 import io.tempo.core.traceql.SpansetExpression.WrappedPipeline;
 import io.tempo.core.traceql.SpansetOperator;
+import io.tempo.core.traceql.Stage;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -27,23 +28,23 @@ abstract class SpansetNode extends StageNode {
         return result;
     }
 
-    static SpansetNode bind(TableContext context, SpansetExpression expression, boolean sameChild) {
+    static SpansetNode bind(TableContext context, SpansetExpression expression, List<Stage> before) {
         return switch (expression) {
             case SpansetFilter filter ->
-                    new Filter(context, filter, sameChild);
+                    new Filter(context, filter);
             case SpansetOperation operation
                     when operation.operator() == SpansetOperator.CHILD && context.table.isFlat() ->
-                    bind(context, operation.right(), sameChild);
+                    bind(context, operation.right(), before);
             case SpansetOperation operation -> {
-                SpansetNode left = bind(context, operation.left(), sameChild);
-                SpansetNode right = bind(context, operation.right(), sameChild);
+                SpansetNode left = bind(context, operation.left(), before);
+                SpansetNode right = bind(context, operation.right(), before);
                 yield operation.operator().isStructural()
                         ? new Structural(context, operation.operator(), left, right)
                         : new Logical(
                                 context, operation.operator() == SpansetOperator.AND, left, right);
             }
             case WrappedPipeline wrapped ->
-                    new Wrapped(new Sequence(context, wrapped.pipeline(), sameChild));
+                    new Wrapped(new Sequence(context, wrapped.pipeline(), before));
         };
     }
 
@@ -54,10 +55,10 @@ abstract class SpansetNode extends StageNode {
         private final Predicate predicate;
         private Bits matching;
 
-        Filter(TableContext context, SpansetFilter filter, boolean sameChild) {
+        Filter(TableContext context, SpansetFilter filter) {
             this.context = context;
             this.filter = filter;
-            this.predicate = new PredicateBinder(context, sameChild).bind(filter.expression());
+            this.predicate = new PredicateBinder(context).bind(filter.expression());
         }
 
         @Override

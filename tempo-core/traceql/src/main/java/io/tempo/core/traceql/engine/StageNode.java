@@ -42,11 +42,14 @@ abstract class StageNode {
         return false;
     }
 
-    static StageNode bind(TableContext context, Stage stage, boolean sameChild) {
+    /**
+     * @param before the stages that spans have passed when they reach this one
+     */
+    static StageNode bind(TableContext context, Stage stage, List<Stage> before) {
         return switch (stage) {
-            case SpansetExpression spanset -> SpansetNode.bind(context, spanset, sameChild);
-            case Stage.ScalarFilter filter -> new ScalarFilterNode(context, filter);
-            case Stage.GroupBy by -> new GroupByNode(context, by);
+            case SpansetExpression spanset -> SpansetNode.bind(context, spanset, before);
+            case Stage.ScalarFilter filter -> new ScalarFilterNode(context, filter, before);
+            case Stage.GroupBy by -> new GroupByNode(context, by, before);
             case Stage.Coalesce coalesce -> new Coalesce();
             case Stage.Select select -> new Nothing();
         };
@@ -56,9 +59,11 @@ abstract class StageNode {
     static final class Sequence extends StageNode {
         private final List<StageNode> stages = new ArrayList<>();
 
-        Sequence(TableContext context, Pipeline pipeline, boolean sameChild) {
-            for (Stage stage : pipeline.stages()) {
-                stages.add(bind(context, stage, sameChild));
+        Sequence(TableContext context, Pipeline pipeline, List<Stage> before) {
+            List<Stage> all = new ArrayList<>(before);
+            all.addAll(pipeline.stages());
+            for (int i = before.size(); i < all.size(); i++) {
+                stages.add(bind(context, all.get(i), all.subList(0, i)));
             }
         }
 
@@ -161,10 +166,10 @@ abstract class StageNode {
         private final Cell rightValue = new Cell();
         private final Cell scratch = new Cell();
 
-        ScalarFilterNode(TableContext context, Stage.ScalarFilter filter) {
+        ScalarFilterNode(TableContext context, Stage.ScalarFilter filter, List<Stage> before) {
             operator = filter.operator();
-            left = ScalarNode.bind(context, filter.left());
-            right = ScalarNode.bind(context, filter.right());
+            left = ScalarNode.bind(context, filter.left(), before);
+            right = ScalarNode.bind(context, filter.right(), before);
         }
 
         @Override

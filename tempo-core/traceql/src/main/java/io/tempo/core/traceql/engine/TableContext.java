@@ -144,7 +144,7 @@ final class TableContext {
                 break;
             }
             Bits asked = hidden.copy();
-            new PredicateBinder(this, false).bind(condition).retain(asked);
+            new PredicateBinder(this).bind(condition).retain(asked);
             hidden.andNot(asked);
         }
         spans.andNot(hidden);

@@ -7,6 +7,7 @@ import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.SearchWords;
 import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
+import io.tempo.core.traceql.Stage;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,6 +23,7 @@ public final class TableEvaluation {
     private final TableContext context;
     private final DisplayedFields displayed;
     private final StageNode pipeline;
+    private final List<Stage> stages;
     private final Bits candidates;
     private final Map<Field, FieldSource> sources = new HashMap<>();
     private List<DisplayReader> readers;
@@ -30,12 +32,12 @@ public final class TableEvaluation {
             TableContext context,
             Pipeline pipeline,
             DisplayedFields displayed,
-            boolean sameChild,
             long startNanos,
             long endNanos) {
         this.context = context;
         this.displayed = displayed;
-        this.pipeline = new StageNode.Sequence(context, pipeline, sameChild);
+        this.pipeline = new StageNode.Sequence(context, pipeline, List.of());
+        this.stages = pipeline.stages();
         this.candidates = candidates(pipeline, startNanos, endNanos);
     }
 
@@ -143,24 +145,29 @@ public final class TableEvaluation {
     public Bits matching(SpansetFilter filter) {
         Bits spans = candidates.copy();
         if (spans.size() > 0) {
-            new PredicateBinder(context, true).bind(filter.expression()).retain(spans);
+            new PredicateBinder(context).bind(filter.expression()).retain(spans);
         }
         return spans;
     }
 
-    /** Numbers that stand for the values of a field, to group spans by. */
+    /** Numbers that stand for the {@linkplain #value values} of a field, to group spans by. */
     public SpanKeys keys(Field field) {
-        return SpanKeys.of(context, field);
+        return SpanKeys.of(context, field, MatchedSource.find(context, field, stages));
     }
 
-    /** The values of a field as numbers. */
+    /** The {@linkplain #value values} of a field as numbers. */
     public SpanNumbers numbers(Field field) {
-        return SpanNumbers.of(context, field);
+        return MatchedSource.find(context, field, stages)
+                .map(SpanNumbers::of)
+                .orElseGet(() -> SpanNumbers.of(context, field));
     }
 
-    /** The value of a field for one span. */
+    /**
+     * The value of a field for one span of the answer. Of several events, links or array elements,
+     * it is that of the first one that the filters have matched.
+     */
     public Value value(Field field, int span) {
-        FieldSource source = sources.computeIfAbsent(field, f -> FieldSource.of(context, f));
+        FieldSource source = sources.computeIfAbsent(field, f -> MatchedSource.of(context, f, stages));
         Cursor at = new Cursor();
         at.span = span;
         Cell cell = new Cell();

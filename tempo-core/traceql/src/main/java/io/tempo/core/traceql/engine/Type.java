@@ -4,8 +4,7 @@ import io.tempo.core.model.ValueType;
 import io.tempo.core.traceql.Operator;
 
 /**
- * Types of values while a query runs, as bytes in the language's order: where values of different
- * types are compared for {@code min} and {@code max}, the larger number is the larger value.
+ * Types of values while a query runs, as bytes.
  */
 final class Type {
 

@@ -13,6 +13,7 @@ import io.tempo.core.traceql.Static;
 import io.tempo.core.traceql.UnaryOperator;
 
 import java.nio.charset.StandardCharsets;
+import java.util.function.Function;
 
 /**
  * An expression bound to a table, evaluated on one span at a time. Costs a virtual call per node
@@ -35,6 +36,25 @@ abstract class ValueNode {
             case NotExists not ->
                     overChildren(context, new Existence(bind(context, not.operand()), false), not);
             case BinaryOperation binary -> bindBinary(context, binary);
+        };
+    }
+
+    /**
+     * Binds an expression whose value comes from given sources. Conditions within it still test all
+     * values of a field.
+     */
+    static ValueNode bind(
+            TableContext context, FieldExpression expression, Function<Field, FieldSource> sources) {
+        return switch (expression) {
+            case Field field -> new OfField(sources.apply(field));
+            case UnaryOperation unary ->
+                    new Unary(unary.operator(), bind(context, unary.operand(), sources));
+            case BinaryOperation binary when binary.operator().isArithmetic() ->
+                    new Arithmetic(
+                            binary.operator(),
+                            bind(context, binary.left(), sources),
+                            bind(context, binary.right(), sources));
+            default -> bind(context, expression);
         };
     }
 

@@ -158,10 +158,10 @@ class MetricsProperties {
         for (RandomSpans spans : data) {
             for (RandomSpans.Model span : spans.spans) {
                 int interval = axis.interval(span.start());
-                double value = counts ? 1 : naive.number(function.argument().orElseThrow(), span);
+                double value = counts ? 1 : naive.number(function.argument().orElseThrow(), filter, span);
                 if (interval >= 0 && naive.matches(filter, span) && !Double.isNaN(value)) {
                     groups.computeIfAbsent(
-                                    key(naive, function.by(), span),
+                                    key(naive, function.by(), filter, span),
                                     k -> Group.of(axis.intervals()))
                             .values
                             .get(interval)
@@ -175,10 +175,10 @@ class MetricsProperties {
         return series;
     }
 
-    private static String key(NaiveEvaluator naive, List<Field> by, RandomSpans.Model span) {
+    private static String key(NaiveEvaluator naive, List<Field> by, FieldExpression filter, RandomSpans.Model span) {
         StringBuilder key = new StringBuilder();
         for (Field field : by) {
-            String text = naive.text(field, span);
+            String text = naive.text(field, filter, span);
             if (text != null) {
                 key.append(field.text()).append(" = ").append(text).append("; ");
             }
@@ -259,9 +259,11 @@ class MetricsProperties {
                         "{ .x = \"a\" || name = \"b\" }",
                         "{ resource.service.name != \"svc1\" && duration > 10 }",
                         "{ span.f }",
+                        "{ event:name != \"a\" && event.n > 0 }",
+                        "{ event.x = \"a\" || event.n < 1 || kind = server }",
                         "{ false }");
         String number =
-                pick(random, "duration", "span.n", ".n", "parent.n", "resource.n", "span.x");
+                pick(random, "duration", "span.n", ".n", "parent.n", "resource.n", "span.x", "event.n");
         String integer = pick(random, "duration", "resource.g", "parent.resource.g");
         String function =
                 pick(
@@ -295,6 +297,8 @@ class MetricsProperties {
                                     "span.absent",
                                     ".x",
                                     ".n",
+                                    "event.x",
+                                    "event.y",
                                     "parent.x",
                                     "parent.resource.y"));
         }
