@@ -1,5 +1,8 @@
 package io.tempo.backend.job;
 
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 
@@ -7,8 +10,10 @@ import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.merge.DropFilter;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.search.MatchingTraces;
+import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.SpanRelations;
+import io.tempo.core.traceql.engine.ChangedQueries;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -34,9 +39,24 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceCh
      */
     public record Rule(String query, boolean expired) {}
 
+    /** Retention asks for the signature of each block in each pass, so queries are parsed once. */
+    private static final LoadingCache<String, Boolean> CHANGED =
+            CacheBuilder.newBuilder()
+                    .maximumSize(10_000)
+                    .build(
+                            CacheLoader.from(
+                                    query ->
+                                            ChangedQueries.includes(
+                                                    (Pipeline) TraceSelector.parse(query).body())));
+
     /** Takes rules that the configuration has validated. */
     public ExpiredTraces {
         rules = List.copyOf(rules);
+    }
+
+    /** Whether the validated query of a rule may find other traces than in version 0.11. */
+    public static boolean hasChanged(String query) {
+        return CHANGED.getUnchecked(query);
     }
 
     /**
@@ -49,6 +69,10 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceCh
         StringBuilder flags = new StringBuilder();
         for (Rule rule : rules) {
             queries.putInt(rule.query.length()).putString(rule.query, StandardCharsets.UTF_8);
+            if (hasChanged(rule.query)) {
+                // What version 0.11 has dropped under this rule is not what it drops now.
+                queries.putInt(-1);
+            }
             flags.append(rule.expired ? '1' : '0');
         }
         return HexFormat.of().toHexDigits(queries.hash().asLong()) + ":" + flags + (others ? 1 : 0);

@@ -4,7 +4,10 @@ import static io.tempo.backend.scheduler.Simulation.TENANT;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.hash.Hashing;
 
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.JobKind;
@@ -16,6 +19,7 @@ import io.tempo.core.config.Limits.TraceRetention;
 import io.tempo.core.json.Json;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.testing.TestSpans;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -27,6 +31,8 @@ import java.util.UUID;
 
 /** A change of {@code trace_retention} also applies to blocks that were rewritten before it. */
 class ChangedRulesTest {
+    private static final String LARGE_SUM = "{ } | sum(span.price) > 100";
+
     private final Simulation world = new Simulation();
     private Simulation.Server server = world.new Server("a");
 
@@ -174,6 +180,109 @@ class ChangedRulesTest {
         pass(5);
 
         assertThat(world.spans()).containsExactly(21L);
+    }
+
+    @Test
+    void aRuleThatNowMatchesMoreIsHeldAfterAnUpgrade() throws IOException {
+        use(new TraceRetention(LARGE_SUM, Duration.ofHours(6)));
+        pass(25);
+        // Nothing has expired yet when the hold begins.
+        blockWithPrices();
+        upgradeFrom011();
+
+        pass(1);
+        assertThat(server.scheduler.status()).contains("version 0.11");
+        restart();
+        pass(22);
+        assertThat(world.spans()).containsExactly(1L, 2L, 11L);
+
+        pass(3);
+        assertThat(world.spans()).containsExactly(11L);
+        restart();
+        pass(1);
+        assertThat(server.scheduler.status()).doesNotContain("version 0.11");
+    }
+
+    @Test
+    void aRuleThatNowKeepsLessIsHeldAndCanBeCorrected() throws IOException {
+        TraceRetention others = new TraceRetention("{ }", Duration.ofHours(6));
+        use(new TraceRetention("{ } | sum(span.price) < 50", Duration.ofDays(30)), others);
+        pass(25);
+        blockWithPrices();
+        upgradeFrom011();
+        pass(1);
+        pass(20);
+
+        use(new TraceRetention("{ span.price < 50 }", Duration.ofDays(30)), others);
+        pass(48);
+
+        assertThat(world.spans()).containsExactly(1L, 2L, 11L);
+    }
+
+    @Test
+    void aChangedQueryAppliesToBlocksThatVersion011HasRewritten() throws IOException {
+        use(new TraceRetention(LARGE_SUM, Duration.ofHours(6)));
+        pass(25);
+        ObjectNode meta = BlockMetaJson.toJsonNode(blockWithPrices());
+        long hash =
+                Hashing.sha256()
+                        .newHasher()
+                        .putInt(LARGE_SUM.length())
+                        .putString(LARGE_SUM, UTF_8)
+                        .hash()
+                        .asLong();
+        meta.put("retentionApplied", "%016x:10".formatted(hash));
+        world.store().publish(BlockMetaJson.fromJsonNode(meta, BlockStore.META));
+        upgradeFrom011();
+
+        pass(1);
+        pass(25);
+
+        assertThat(world.spans()).containsExactly(11L);
+    }
+
+    @Test
+    void anUpgradeDelaysNoOtherRules() throws IOException {
+        use(new TraceRetention("{ span.price > 50 } | max(duration) >= 0", Duration.ofHours(6)));
+        pass(25);
+        blockWithPrices();
+        upgradeFrom011();
+
+        pass(1);
+        pass(6);
+
+        assertThat(world.spans()).containsExactly(11L);
+    }
+
+    @Test
+    void theHoldOfAnUpgradeDelaysNoRedaction() throws IOException {
+        use(new TraceRetention(LARGE_SUM, Duration.ofHours(1)));
+        pass(25);
+        blockWithPrices();
+        upgradeFrom011();
+        pass(1);
+
+        TraceSelector trace = new TraceSelector(List.of(), "{ span.price = 20 }", null, null);
+        server.scheduler.redactions().submit(TENANT, trace, false, "test");
+        for (int step = 0; step < 4; step++) {
+            pass(1);
+        }
+
+        assertThat(world.spans()).containsExactly(1L, 2L);
+    }
+
+    /** For version 0.11, the prices of the first trace added up to 10. */
+    private BlockMeta blockWithPrices() throws IOException {
+        long now = world.clock.millis() * 1_000_000;
+        TestSpans spans = new TestSpans();
+        spans.begin(1, 1, 0).time(now, 0).attribute("price", 10L).end();
+        spans.begin(1, 2, 1).time(now, 0).attribute("price", 99.5).end();
+        spans.begin(2, 11, 0).time(now, 0).attribute("price", 20L).end();
+        return world.write(TENANT, new UUID(1, 1), spans.columns());
+    }
+
+    private void upgradeFrom011() throws IOException {
+        upgrade("lastPass", "policies", "holds", "checkedRules", "checkedVersions");
     }
 
     /** Moves a block to an id that says, as those of 0.9 did, that nothing in it has expired. */

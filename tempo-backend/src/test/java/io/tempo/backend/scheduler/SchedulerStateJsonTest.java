@@ -55,6 +55,7 @@ class SchedulerStateJsonTest {
                                                 NOW,
                                                 Duration.ofMillis(1500))),
                                 true,
+                                true,
                                 true),
                         List.of(job),
                         List.of(

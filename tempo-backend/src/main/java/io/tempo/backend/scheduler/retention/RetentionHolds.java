@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -46,6 +47,10 @@ public final class RetentionHolds {
 
     /** A longer outage cannot be told from a clock that is ahead. */
     private static final Duration SHORT_OUTAGE = Duration.ofMinutes(15);
+
+    /** The detail of a stored hold, by which it is recognized. */
+    private static final String CHANGED_QUERIES =
+            "trace_retention may match other traces than in version 0.11";
 
     private final SchedulerStateStore stateStore;
     private final SchedulerContext context;
@@ -179,7 +184,12 @@ public final class RetentionHolds {
                 policies.put(tenant.id().value(), policy);
             }
             if (clockIsSteady && !before.isUpgraded() && before.lastPass() != null) {
-                holdForSkippedTraces(tenant, now).ifPresent(holds::add);
+                if (!before.checkedRules() || !before.checkedVersions()) {
+                    holdForSkippedTraces(tenant, now).ifPresent(holds::add);
+                }
+                if (!before.checkedQueries()) {
+                    holdForChangedQueries(tenant).ifPresent(holds::add);
+                }
             }
             Optional<String> change = change(tenant).or(() -> ofAny);
             boolean changed = change.isPresent();
@@ -265,6 +275,40 @@ public final class RetentionHolds {
                 blocks,
                 tenant.id(),
                 GoDuration.format(delay));
+        return holdAfterUpgrade(tenant, detail);
+    }
+
+    /**
+     * Some queries find other traces than up to 0.11. A rule that finds fewer lets traces expire
+     * just as one that finds more, and no metadata tells how many, so each such rule is held.
+     */
+    private Optional<Hold> holdForChangedQueries(RetentionPlan.Tenant tenant) {
+        List<Integer> rules = changedRules(tenant);
+        if (rules.isEmpty()) {
+            return Optional.empty();
+        }
+        LOG.warn(
+                "{}: check the rules at positions {} of tenant {}. Aggregates now combine ints and"
+                        + " floats, and one event or link must meet all conditions of a filter."
+                        + " The rules are applied after {} of running time"
+                        + " (backend_worker.compaction.bulk_delete_delay)",
+                CHANGED_QUERIES,
+                rules,
+                tenant.id(),
+                GoDuration.format(context.settings().bulkDeleteDelay()));
+        return holdAfterUpgrade(tenant, CHANGED_QUERIES);
+    }
+
+    /** Positions from 1. The queries themselves may name personal data, so they are not logged. */
+    private static List<Integer> changedRules(RetentionPlan.Tenant tenant) {
+        List<Limits.TraceRetention> rules = tenant.policy().retention().traces();
+        return IntStream.rangeClosed(1, rules.size())
+                .filter(position -> ExpiredTraces.hasChanged(rules.get(position - 1).query()))
+                .boxed()
+                .toList();
+    }
+
+    private Optional<Hold> holdAfterUpgrade(RetentionPlan.Tenant tenant, String detail) {
         return Optional.of(
                         new Hold(
                                 UUID.randomUUID(),
@@ -273,7 +317,7 @@ public final class RetentionHolds {
                                 detail,
                                 Instant.EPOCH,
                                 Duration.ZERO))
-                .filter(_ -> delay.isPositive());
+                .filter(_ -> context.settings().bulkDeleteDelay().isPositive());
     }
 
     /** Describes how a tenant's policy differs from that of the last pass; empty if it does not. */
@@ -358,6 +402,7 @@ public final class RetentionHolds {
     /** Ends a tenant's holds if they protect nothing, as after a mistake was corrected. */
     void endIfUnused(RetentionPlan.Tenant tenant, RetentionPlan plan) throws IOException {
         if (current(tenant.id()) != null
+                && !awaitsReview(tenant)
                 && tenant.blocks().stream().allMatch(plan::keeps)
                 && affected(tenant, plan, Instant.EPOCH, context.clocks().now()).isEmpty()
                 && !isIncomplete(tenant.id())) {
@@ -365,6 +410,12 @@ public final class RetentionHolds {
             others.removeIf(hold -> hold.tenant().equals(tenant.id()));
             store(state().withHolds(others));
         }
+    }
+
+    /** The hold for changed queries also protects the traces that expire while it lasts. */
+    private boolean awaitsReview(RetentionPlan.Tenant tenant) {
+        return state().holds(tenant.id()).stream().anyMatch(h -> h.detail().equals(CHANGED_QUERIES))
+                && !changedRules(tenant).isEmpty();
     }
 
     private void store(RetentionState retention) throws IOException {

@@ -22,6 +22,7 @@ import java.util.UUID;
  * @param checkedRules whether that pass has compared the rules of {@code trace_retention} with
  *     those that blocks were rewritten under. Versions up to 0.9 did not, and drop this field
  * @param checkedVersions likewise for vParquet3 blocks, which versions up to 0.10 skipped
+ * @param checkedQueries likewise for rules whose queries found other traces up to 0.11
  */
 public record RetentionState(
         Instant since,
@@ -29,11 +30,12 @@ public record RetentionState(
         Map<String, String> policies,
         List<Hold> holds,
         boolean checkedRules,
-        boolean checkedVersions) {
+        boolean checkedVersions,
+        boolean checkedQueries) {
 
     public static final String OTHER_TENANTS = "";
     static final RetentionState NONE =
-            new RetentionState(null, null, Map.of(), List.of(), false, false);
+            new RetentionState(null, null, Map.of(), List.of(), false, false, false);
 
     /** The change that made many blocks expire at once. */
     public enum Cause {
@@ -79,9 +81,9 @@ public record RetentionState(
         return holds.stream().filter(hold -> hold.tenant().equals(tenant)).toList();
     }
 
-    /** Whether a pass has looked for all the traces that earlier versions skipped. */
+    /** Whether a pass has looked for all the traces that earlier versions skipped or kept. */
     public boolean isUpgraded() {
-        return checkedRules && checkedVersions;
+        return checkedRules && checkedVersions && checkedQueries;
     }
 
     /** Whether a hold is still in force; false for null. */
@@ -90,15 +92,16 @@ public record RetentionState(
     }
 
     public RetentionState withSince(Instant time) {
-        return new RetentionState(time, lastPass, policies, holds, checkedRules, checkedVersions);
+        return new RetentionState(
+                time, lastPass, policies, holds, checkedRules, checkedVersions, checkedQueries);
     }
 
     public RetentionState withPass(Instant time, Map<String, String> newPolicies) {
-        return new RetentionState(since, time, newPolicies, holds, true, true);
+        return new RetentionState(since, time, newPolicies, holds, true, true, true);
     }
 
     public RetentionState withHolds(List<Hold> newHolds) {
         return new RetentionState(
-                since, lastPass, policies, newHolds, checkedRules, checkedVersions);
+                since, lastPass, policies, newHolds, checkedRules, checkedVersions, checkedQueries);
     }
 }

@@ -68,6 +68,7 @@ public final class SchedulerStateJson {
         }
         node.put("checkedRules", retention.checkedRules());
         node.put("checkedVersions", retention.checkedVersions());
+        node.put("checkedQueries", retention.checkedQueries());
         ObjectNode policies = node.putObject("policies");
         new TreeMap<>(retention.policies()).forEach(policies::put);
         ArrayNode holds = node.putArray("holds");
@@ -94,7 +95,8 @@ public final class SchedulerStateJson {
                 policies,
                 list(node.path("holds"), SchedulerStateJson::hold),
                 node.path("checkedRules").asBoolean(),
-                node.path("checkedVersions").asBoolean());
+                node.path("checkedVersions").asBoolean(),
+                node.path("checkedQueries").asBoolean());
     }
 
     private static RetentionState.Hold hold(JsonNode node) {
