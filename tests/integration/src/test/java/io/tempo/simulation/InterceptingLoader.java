@@ -51,6 +51,7 @@ public class InterceptingLoader extends ClassLoader {
                     "io.tempo.simulation.",
                     "io.tempo.lifecycle.",
                     "io.tempo.cost.",
+                    "io.tempo.laws.",
                     "io.tempo.benchmarks.",
                     "io.tempo.core.testing.");
 
