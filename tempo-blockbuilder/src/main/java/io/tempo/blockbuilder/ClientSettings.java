@@ -47,6 +47,8 @@ final class ClientSettings {
         if (settings.partitions().isEmpty()) {
             KafkaClientSettings.join(map, settings.instanceId());
             map.put(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, POLL_INTERVAL_MILLIS);
+            // A rebalance can take that long, and the client warns of a shorter idle time.
+            map.put(ConsumerConfig.CONNECTIONS_MAX_IDLE_MS_CONFIG, (long) POLL_INTERVAL_MILLIS);
         }
         map.put(ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, ANSWER_MILLIS);
         return map;
