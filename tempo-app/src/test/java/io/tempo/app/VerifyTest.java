@@ -189,7 +189,10 @@ final class VerifyTest {
 
         Outcome start = run("-config.file=" + file);
         assertThat(start.status()).isOne();
-        assertThat(start.errors()).singleElement().asString().contains("AZURE_CLIENT_ID is not set");
+        assertThat(start.errors())
+                .singleElement()
+                .asString()
+                .contains("AZURE_CLIENT_ID is not set");
     }
 
     @Test

@@ -32,7 +32,8 @@ import java.util.stream.LongStream;
 
 /**
  * Offsets 0 to 15 and a tick are in blocks, which have been deleted since, as by compaction or a
- * redaction. The broker then loses the records from offset 8 on, and gives their offsets to new ones.
+ * redaction. The broker then loses the records from offset 8 on, and gives their offsets to new
+ * ones.
  */
 final class PowerFailureTest {
 
@@ -40,9 +41,11 @@ final class PowerFailureTest {
     private static final int FIRST_NEW_SPAN = 100;
 
     private final SimulatedKafka kafka = SimulatedKafka.threaded();
-    private final TestBuilder.Setup setup = TestBuilder.USUAL.withClients(kafka).withClock(kafka.clock());
+    private final TestBuilder.Setup setup =
+            TestBuilder.USUAL.withClients(kafka).withClock(kafka.clock());
     private long millis =
-            TestBuilder.size().startOf(TestBuilder.size().cycleOf(kafka.clock().millis() - 7_200_000));
+            TestBuilder.size()
+                    .startOf(TestBuilder.size().cycleOf(kafka.clock().millis() - 7_200_000));
 
     private SpanLogKit log;
     private BlockStore store;
@@ -96,15 +99,20 @@ final class PowerFailureTest {
                     return builder.builder.status().partitions().stream()
                                     .anyMatch(partition -> partition.nextOffset() == offset)
                             && checkpoint().map(PartitionCheckpoint::offset).orElse(-1L) == offset
-                            && log.committed(TOPIC, 0).map(OffsetAndMetadata::offset).orElse(-1L) == offset
+                            && log.committed(TOPIC, 0).map(OffsetAndMetadata::offset).orElse(-1L)
+                                    == offset
                             && StoredSpans.flags(store).isEmpty();
                 });
     }
 
-    /** Runs until the blocks have the new spans from one on, and checks that they have no others. */
+    /**
+     * Runs until the blocks have the new spans from one on, and checks that they have no others.
+     */
     private void assertStored(int skipped, int written) throws Exception {
         List<Long> expected =
-                LongStream.range(FIRST_NEW_SPAN + skipped, FIRST_NEW_SPAN + written).boxed().toList();
+                LongStream.range(FIRST_NEW_SPAN + skipped, FIRST_NEW_SPAN + written)
+                        .boxed()
+                        .toList();
         try (TestBuilder _ = TestBuilder.start(log, store, setup)) {
             Eventually.until(
                     "the last span is stored",
@@ -132,7 +140,8 @@ final class PowerFailureTest {
     /** As with brokers that have no epochs, and in the checkpoints of 0.11. */
     private void removeEpochs() throws Exception {
         PartitionCheckpoint stored = checkpoint().orElseThrow();
-        new PartitionCheckpoint(stored.topicId(), stored.offset(), stored.idleEnd(), Optional.empty())
+        new PartitionCheckpoint(
+                        stored.topicId(), stored.offset(), stored.idleEnd(), Optional.empty())
                 .write(store.objects(), TOPIC, 0);
         OffsetAndMetadata commit = log.committed(TOPIC, 0).orElseThrow();
         commit(new OffsetAndMetadata(commit.offset(), commit.metadata()));

@@ -745,7 +745,8 @@ class RedactionTest {
         return clusterWith(holders, /* seesLiveStores= */ true);
     }
 
-    private Simulation.Server clusterWith(List<RecentSpans.Holder> holders, boolean seesLiveStores) {
+    private Simulation.Server clusterWith(
+            List<RecentSpans.Holder> holders, boolean seesLiveStores) {
         simulation =
                 new Simulation(
                         "{target: backend-scheduler, backend_worker: {compaction:"

@@ -11,6 +11,7 @@ import io.tempo.core.retry.Intervals;
 import io.tempo.livestore.SectionStore;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.record.TimestampType;
 
 import java.time.Clock;
 import java.time.Duration;
@@ -220,7 +221,12 @@ final class OwnedPartition implements AutoCloseable {
         try {
             Optional<SpanLogDecoder.Decoded> decoded = decoder.decode(record);
             if (decoded.isPresent()) {
-                store.push(decoded.get().tenant(), decoded.get().content().spans(), arrival);
+                // As in the stored block. By a clock that is behind, queries would miss the spans.
+                boolean isBrokersTime = record.timestampType() == TimestampType.LOG_APPEND_TIME;
+                store.push(
+                        decoded.get().tenant(),
+                        decoded.get().content().spans(),
+                        isBrokersTime ? record.timestamp() : arrival);
                 sections.addSpans(arrival);
             }
             return true;

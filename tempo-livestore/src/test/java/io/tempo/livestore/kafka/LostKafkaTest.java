@@ -3,17 +3,24 @@ package io.tempo.livestore.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.ingest.kafka.client.RenewingClients;
+import io.tempo.core.recent.BlockPart;
+import io.tempo.core.recent.RecentView;
 import io.tempo.core.testing.Eventually;
 
+import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A live-store whose Kafka clients get no responses. */
+/** A live-store that has lost Kafka, or whose clock was set back. */
 final class LostKafkaTest {
 
     private static final String LAG = "tempo_ingest_group_partition_lag_seconds";
@@ -86,6 +93,35 @@ final class LostKafkaTest {
                         assertThat(store.unreadyReason()).isEmpty();
                         return gauge(kit, store, LAG) >= 60;
                     });
+        }
+    }
+
+    @Test
+    void theBrokersTimeDatesItsBlocksWhileItsClockIsBehind() throws Exception {
+        NewTopic topic =
+                new NewTopic("behind", 1, (short) 1)
+                        .configs(Map.of("message.timestamp.type", "LogAppendTime"));
+        try (KafkaKit kit = new KafkaKit(directory, topic, 1)) {
+            Instant written = kit.now();
+            kit.write(0, 1, 3, written);
+            kit.broker.advance(Duration.ofSeconds(5));
+            kit.tick(0, kit.now());
+            Clock behind = Clock.offset(kit.broker.clock(), Duration.ofHours(-1));
+            KafkaLiveStore store = kit.start("live-store-0", behind);
+            kit.awaitAll(store, 0);
+
+            kit.await("a local block", () -> endOfBlock(store).isPresent());
+
+            assertThat(endOfBlock(store).orElseThrow()).isAfter(written.minusSeconds(1));
+        }
+    }
+
+    private static Optional<Instant> endOfBlock(KafkaLiveStore store) throws Exception {
+        try (RecentView view = store.open(KafkaKit.TENANT, 0, KafkaKit.NOTHING_STORED).view()) {
+            return view.parts().stream()
+                    .filter(BlockPart.class::isInstance)
+                    .map(part -> Instant.EPOCH.plusNanos(part.endNanos()))
+                    .findFirst();
         }
     }
 

@@ -101,7 +101,13 @@ public final class LogReader implements AutoCloseable {
      */
     public LogReader(
             Config config, MetricsGenerator generator, Clock clock, MeterRegistry registry) {
-        this(LogReaderSettings.of(config), generator, KafkaClients.REAL, clock, System::nanoTime, registry);
+        this(
+                LogReaderSettings.of(config),
+                generator,
+                KafkaClients.REAL,
+                clock,
+                System::nanoTime,
+                registry);
     }
 
     LogReader(

@@ -145,7 +145,8 @@ class LogReaderTest {
                         kafka.advance(Duration.ofSeconds(1));
                         return up.value() == 0;
                     });
-            assertThat(reading.reader.unreadyReason().orElseThrow()).contains("no broker is reachable");
+            assertThat(reading.reader.unreadyReason().orElseThrow())
+                    .contains("no broker is reachable");
 
             kafka.start();
             Eventually.until(

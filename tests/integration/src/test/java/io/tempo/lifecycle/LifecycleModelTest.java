@@ -254,7 +254,7 @@ class LifecycleModelTest {
     void truncatedLogLosesNoLaterSpansAndRestoresNoRedactedOnes() throws IOException {
         check(
                 "MICROSERVICES,4096,PUSH:1,RUN_MINUTES,REDACT_BY_ID:1,AWAIT_REDACTIONS,"
-                        + "TRUNCATE_LOG:1,TRUNCATE_LOG:2,TRUNCATE_LOG:3,TRUNCATE_LOG:4,CHECK_AT_REST",
+                    + "TRUNCATE_LOG:1,TRUNCATE_LOG:2,TRUNCATE_LOG:3,TRUNCATE_LOG:4,CHECK_AT_REST",
                 FINISHED_REDACTIONS,
                 RESUMED_AT_TRUNCATION,
                 RESUMED_WITHOUT_EPOCH);

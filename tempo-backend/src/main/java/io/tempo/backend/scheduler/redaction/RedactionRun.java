@@ -82,6 +82,7 @@ public final class RedactionRun {
 
     /** Null until the recent spans are marked. */
     private AwaitedLiveStores liveStores;
+
     private boolean hasCountedLiveStores;
 
     /** The {@link Redaction#rewritten} that the next two fields belong to. */
@@ -422,11 +423,14 @@ public final class RedactionRun {
                     "live-store %s did not answer, so its disk was not covered; it deletes its copies when it runs again"
                             .formatted(name));
         }
-        if (!hasCountedLiveStores && liveStores.lost().isEmpty() && context.recent().lacksLiveStores()) {
+        if (!hasCountedLiveStores
+                && liveStores.lost().isEmpty()
+                && context.recent().lacksLiveStores()) {
             warn(
                     redaction,
-                    "no live-store was found, so none has confirmed that its copies are deleted. If any are running,"
-                            + " grant the backend-scheduler DESCRIBE on their consumer groups");
+                    "no live-store was found, so none has confirmed that its copies are deleted. If"
+                        + " any are running, grant the backend-scheduler DESCRIBE on their consumer"
+                        + " groups");
         }
         hasCountedLiveStores = true;
         return Optional.empty();

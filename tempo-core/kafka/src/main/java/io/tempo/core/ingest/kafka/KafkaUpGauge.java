@@ -12,6 +12,7 @@ public final class KafkaUpGauge {
 
     /** Registers the gauge; {@code isUp} is called at each scrape, and must not block. */
     public static void register(MeterRegistry registry, BooleanSupplier isUp) {
-        Gauge.builder("tempo_ingest_kafka_up", () -> isUp.getAsBoolean() ? 1 : 0).register(registry);
+        Gauge.builder("tempo_ingest_kafka_up", () -> isUp.getAsBoolean() ? 1 : 0)
+                .register(registry);
     }
 }

@@ -89,7 +89,8 @@ public record PartitionCheckpoint(
     /** Whether this is later than a commit. After a truncation, a later offset can be the lower. */
     public boolean isAfter(OffsetAndMetadata commit) {
         int epoch = leaderEpoch.orElse(-1);
-        return offset > commit.offset() || commit.leaderEpoch().filter(of -> of < epoch).isPresent();
+        return offset > commit.offset()
+                || commit.leaderEpoch().filter(of -> of < epoch).isPresent();
     }
 
     /** Whether this is known to be of a topic. Brokers without topic ids never prove that. */

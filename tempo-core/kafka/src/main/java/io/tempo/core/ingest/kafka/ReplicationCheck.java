@@ -44,10 +44,9 @@ final class ReplicationCheck {
             return Optional.empty();
         }
         return Optional.of(
-                ("topic %s has a replication factor of 1, although there are %d brokers. Unless they"
-                                + " keep their data in object storage, the loss of one stops ingest"
-                                + " and can lose acknowledged spans; use 3 replicas with"
-                                + " min.insync.replicas=2")
+                ("topic %s has a replication factor of 1, although there are %d brokers. Unless"
+                     + " they keep their data in object storage, the loss of one stops ingest and"
+                     + " can lose acknowledged spans; use 3 replicas with min.insync.replicas=2")
                         .formatted(kafka.topic(), brokers));
     }
 }

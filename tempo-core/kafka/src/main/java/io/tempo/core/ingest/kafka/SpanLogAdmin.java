@@ -192,8 +192,10 @@ public final class SpanLogAdmin implements AutoCloseable {
      */
     public boolean tellEnds(Collection<Integer> partitions, Offsets answers)
             throws InterruptedException {
-        Map<TopicPartition, KafkaFuture<OffsetAndMetadata>> asked = ask(partitions, OffsetSpec.latest());
-        for (Map.Entry<TopicPartition, KafkaFuture<OffsetAndMetadata>> partition : asked.entrySet()) {
+        Map<TopicPartition, KafkaFuture<OffsetAndMetadata>> asked =
+                ask(partitions, OffsetSpec.latest());
+        for (Map.Entry<TopicPartition, KafkaFuture<OffsetAndMetadata>> partition :
+                asked.entrySet()) {
             int number = partition.getKey().partition();
             KafkaFuture<OffsetAndMetadata> _ =
                     partition
@@ -224,8 +226,7 @@ public final class SpanLogAdmin implements AutoCloseable {
                                 offsets.put(
                                         p,
                                         answers.partitionResult(p)
-                                                .thenApply(
-                                                        SpanLogAdmin::withEpoch)));
+                                                .thenApply(SpanLogAdmin::withEpoch)));
         return offsets;
     }
 
@@ -233,10 +234,11 @@ public final class SpanLogAdmin implements AutoCloseable {
         return new OffsetAndMetadata(found.offset(), found.leaderEpoch(), "");
     }
 
-    private Map<Integer, OffsetAndMetadata> collect(Map<TopicPartition, KafkaFuture<OffsetAndMetadata>> asked)
-            throws InterruptedException {
+    private Map<Integer, OffsetAndMetadata> collect(
+            Map<TopicPartition, KafkaFuture<OffsetAndMetadata>> asked) throws InterruptedException {
         Map<Integer, OffsetAndMetadata> found = new HashMap<>();
-        for (Map.Entry<TopicPartition, KafkaFuture<OffsetAndMetadata>> partition : asked.entrySet()) {
+        for (Map.Entry<TopicPartition, KafkaFuture<OffsetAndMetadata>> partition :
+                asked.entrySet()) {
             try {
                 found.put(
                         partition.getKey().partition(),
@@ -353,10 +355,7 @@ public final class SpanLogAdmin implements AutoCloseable {
 
     private KafkaException noAnswer(TimeoutException e) {
         // A wrong address shows before the first response. Later, the caller may be in a hurry.
-        String reason =
-                topic == null
-                        ? AdminSession.explainTimeout(clients, kafka)
-                        : NO_BROKER;
+        String reason = topic == null ? AdminSession.explainTimeout(clients, kafka) : NO_BROKER;
         contact.failed(reason);
         return new org.apache.kafka.common.errors.TimeoutException(reason, e);
     }

@@ -365,11 +365,14 @@ public final class SpanLogReader implements AutoCloseable {
         // First, because the consumer compares epochs only once it knows the leader.
         long end = times.end(name);
         Optional<OffsetAndMetadata> divergence =
-                position.leaderEpoch().isPresent() ? divergence(partition, position) : Optional.empty();
+                position.leaderEpoch().isPresent()
+                        ? divergence(partition, position)
+                        : Optional.empty();
         return divergence.orElse(end < position.offset() ? new OffsetAndMetadata(end) : position);
     }
 
-    private Optional<OffsetAndMetadata> divergence(LogPartition partition, OffsetAndMetadata position) {
+    private Optional<OffsetAndMetadata> divergence(
+            LogPartition partition, OffsetAndMetadata position) {
         TopicPartition name = partition.topicPartition();
         try {
             consumer.seek(name, position);
@@ -377,7 +380,8 @@ public final class SpanLogReader implements AutoCloseable {
             return Optional.empty();
         } catch (LogTruncationException e) {
             if (!e.partitions().contains(name)) {
-                throw new TimeoutException("another partition was truncated, and is handled first", e);
+                throw new TimeoutException(
+                        "another partition was truncated, and is handled first", e);
             }
             return Optional.ofNullable(e.divergentOffsets().get(name));
         } finally {

@@ -108,7 +108,8 @@ abstract class FaultContract extends KafkaContract {
                         e ->
                                 assertThat(e.divergentOffsets())
                                         .containsEntry(
-                                                partition, new OffsetAndMetadata(6, Optional.of(0), "")));
+                                                partition,
+                                                new OffsetAndMetadata(6, Optional.of(0), "")));
         asks.seek(partition, new OffsetAndMetadata(6, Optional.of(0), ""));
         assertThat(asks.position(partition)).isEqualTo(6);
         begins.seek(partition, 9);

@@ -189,18 +189,26 @@ public final class SimulatedKafka implements KafkaClients, KafkaServer {
                 });
     }
 
-    /** What the brokers' disks have of a topic: the ends of its partitions, and each group's commits. */
+    /**
+     * What the brokers' disks have of a topic: the ends of its partitions, and each group's
+     * commits.
+     */
     public record Flushed(
-            String topic, List<Long> ends, Map<String, Map<TopicPartition, OffsetAndMetadata>> commits) {}
+            String topic,
+            List<Long> ends,
+            Map<String, Map<TopicPartition, OffsetAndMetadata>> commits) {}
 
     /** Writes a topic and its commits to disk, for {@link #losePower}. */
     public Flushed flush(String topic) {
         return time.locked(
                 () -> {
                     Map<String, Map<TopicPartition, OffsetAndMetadata>> commits = new HashMap<>();
-                    cluster.groups().forEach((id, group) -> commits.put(id, Map.copyOf(group.offsets())));
+                    cluster.groups()
+                            .forEach((id, group) -> commits.put(id, Map.copyOf(group.offsets())));
                     List<Long> ends =
-                            cluster.topic(topic).partitions().stream().map(PartitionLog::end).toList();
+                            cluster.topic(topic).partitions().stream()
+                                    .map(PartitionLog::end)
+                                    .toList();
                     return new Flushed(topic, ends, commits);
                 });
     }
@@ -227,7 +235,8 @@ public final class SimulatedKafka implements KafkaClients, KafkaServer {
                                         (id, group) ->
                                                 group.restore(
                                                         flushed.topic(),
-                                                        flushed.commits().getOrDefault(id, Map.of())));
+                                                        flushed.commits()
+                                                                .getOrDefault(id, Map.of())));
                     }
                 });
     }

@@ -24,7 +24,9 @@ final class FaultyLink implements AutoCloseable {
     FaultyLink(String from, String to) throws IOException {
         listener =
                 new ServerSocket(
-                        HostAndPort.fromString(from).getPort(), 50, InetAddress.getLoopbackAddress());
+                        HostAndPort.fromString(from).getPort(),
+                        50,
+                        InetAddress.getLoopbackAddress());
         server = HostAndPort.fromString(to);
         Thread.startVirtualThread(this::accept);
     }

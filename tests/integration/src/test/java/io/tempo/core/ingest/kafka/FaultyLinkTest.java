@@ -53,7 +53,8 @@ final class FaultyLinkTest implements ConsumerRebalanceListener {
         try (Admin admin = broker.admin()) {
             admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all().get();
         }
-        Map<String, Object> settings = KafkaClientSettings.reader(kafka(broker.closedAddress()), topic);
+        Map<String, Object> settings =
+                KafkaClientSettings.reader(kafka(broker.closedAddress()), topic);
         KafkaClientSettings.join(settings, "member-0");
         settings.put("auto.offset.reset", "earliest");
         Consumer<byte[], byte[]> consumer = KafkaClients.REAL.consumer(settings);

@@ -12,8 +12,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Notices that the wall clock was set back. The timers of Kafka's clients then stand still until it
- * has reached the latest time that they have seen. A thread reads the clock every second while there
- * are listeners. Thread-safe.
+ * has reached the latest time that they have seen. A thread reads the clock every second while
+ * there are listeners. Thread-safe.
  */
 final class ClockSteps {
 

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A copy of a consumer's partitions, positions and pauses, from which its successor continues. Kafka's
- * consumer itself does not reveal the leader epochs of its positions. Not thread-safe.
+ * A copy of a consumer's partitions, positions and pauses, from which its successor continues.
+ * Kafka's consumer itself does not reveal the leader epochs of its positions. Not thread-safe.
  */
 final class ConsumerState {
 

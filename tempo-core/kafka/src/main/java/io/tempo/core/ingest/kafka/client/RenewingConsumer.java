@@ -31,9 +31,9 @@ import java.util.regex.Pattern;
  * Stands for a consumer, and replaces it during a poll after the clock was set back, or when it
  * needs another {@link RequestTimeout}. The successor continues at the same positions.
  *
- * <p>A static member rejoins under its name, and its listener hears only of the partitions that have
- * changed owners meanwhile. Other members leave their group and join it again. Used by one thread,
- * except for {@code wakeup}.
+ * <p>A static member rejoins under its name, and its listener hears only of the partitions that
+ * have changed owners meanwhile. Other members leave their group and join it again. Used by one
+ * thread, except for {@code wakeup}.
  */
 final class RenewingConsumer extends AbstractInvocationHandler {
 
@@ -67,7 +67,8 @@ final class RenewingConsumer extends AbstractInvocationHandler {
         this.settings = new HashMap<>(settings);
         this.clock = clock;
         String key = ConsumerConfig.REQUEST_TIMEOUT_MS_CONFIG;
-        Object millis = settings.getOrDefault(key, ConsumerConfig.configDef().defaultValues().get(key));
+        Object millis =
+                settings.getOrDefault(key, ConsumerConfig.configDef().defaultValues().get(key));
         timeout =
                 new RequestTimeout(
                         Duration.ofMillis(Long.parseLong(millis.toString())), System.nanoTime());
@@ -145,7 +146,8 @@ final class RenewingConsumer extends AbstractInvocationHandler {
                 Optional.of(
                         topics instanceof Pattern pattern
                                 ? member -> member.subscribe(pattern, membership)
-                                : member -> member.subscribe((Collection<String>) topics, membership));
+                                : member ->
+                                        member.subscribe((Collection<String>) topics, membership));
         subscription.get().accept(consumer);
         return null;
     }

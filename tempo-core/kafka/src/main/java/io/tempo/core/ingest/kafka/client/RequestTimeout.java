@@ -9,9 +9,9 @@ import java.util.Map;
 
 /**
  * Chooses a consumer's {@code request.timeout.ms}. That limits the whole transfer of a response, so
- * a value that detects dead connections in time would abort a large fetch over a slow link again and
- * again. The timeout therefore grows when a response is still arriving after half of it, and returns
- * to the configured value when the link has been fast for a while. Not thread-safe.
+ * a value that detects dead connections in time would abort a large fetch over a slow link again
+ * and again. The timeout therefore grows when a response is still arriving after half of it, and
+ * returns to the configured value when the link has been fast for a while. Not thread-safe.
  */
 final class RequestTimeout {
 
@@ -105,7 +105,10 @@ final class RequestTimeout {
             long receiving =
                     connections
                             .computeIfAbsent(node, _ -> new Connection())
-                            .sample(received.getValue(), responses.getOrDefault(node, 0.0), gapNanos);
+                            .sample(
+                                    received.getValue(),
+                                    responses.getOrDefault(node, 0.0),
+                                    gapNanos);
             longest = Math.max(longest, receiving);
         }
         return longest;
