@@ -74,8 +74,10 @@ class SmallMemoryTest {
                 rareErrorsAndAnOutage()
                         .ask(
                                 session ->
-                                        ErrorGroups.groupsOf(
-                                                FilteredTraces.of(session, ALL, 10, Kind.ERROR)));
+                                        ErrorGroups.of(
+                                                        FilteredTraces.of(
+                                                                session, ALL, 10, Kind.ERROR))
+                                                .groupsOf(_ -> true));
 
         assertThat(groups.stream().mapToLong(ErrorReport.Group::requests).sum())
                 .isEqualTo(RARE + 200);

@@ -92,6 +92,10 @@ final class ErrorGroup {
         isUnsure = true;
     }
 
+    boolean isDoubted() {
+        return isUnsure;
+    }
+
     /** Returns whether this group collects the rare errors of many operations. */
     boolean isFolded() {
         return key.operation().equals(CountKey.OTHER_OPERATIONS);
@@ -245,8 +249,21 @@ final class ErrorGroup {
                                                 root.getKey().name(),
                                                 rounded(root.getValue())))
                         .toList(),
-                tally.examples().stream().limit(MAX_EXAMPLES).map(ErrorGroup::example).toList(),
-                (tally.fields().hasWithoutLog() ? ErrorKey.ofSpanAlone(tally.fields()) : key).id());
+                tally.examples().stream().limit(MAX_EXAMPLES).map(ErrorGroup::example).toList());
+    }
+
+    /** Returns this group, which must have one member, as route series know its error. */
+    CountedError counted() {
+        TraceCause fields = tally.fields();
+        // The tally of folded errors has the fields of any one of them.
+        boolean isLogged = fields.hasWithoutLog() && !key.message().equals(ErrorKey.OTHER_MESSAGES);
+        ErrorKey alone = isLogged ? ErrorKey.ofSpanAlone(fields) : key;
+        return new CountedError(
+                alone,
+                alone.id(),
+                (isLogged ? fields.getWithoutLog() : fields).getMessage(),
+                !fields.getWaitingFor().isEmpty(),
+                requests());
     }
 
     /**

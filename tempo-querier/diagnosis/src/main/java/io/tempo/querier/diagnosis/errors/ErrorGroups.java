@@ -16,6 +16,7 @@ import io.tempo.querier.facts.Count;
 import io.tempo.querier.facts.ErrorCounts;
 import io.tempo.querier.facts.ListMatchingTraces;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
@@ -25,6 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -44,6 +47,10 @@ public final class ErrorGroups {
     private final FilteredTraces filteredTraces;
     private final ErrorCounts errors;
     private final ErrorTimeline timeline;
+
+    /** A group for each single error. */
+    private final Map<ErrorKey, ErrorGroup> byKey = new HashMap<>();
+
     private final List<ErrorGroup> groups;
     private final UnaryOperator<String> services;
 
@@ -85,13 +92,46 @@ public final class ErrorGroups {
     }
 
     /**
-     * Returns all error groups in a set of traces, without comparing them with the time before. The
-     * traces must have been created with {@code Kind.ERROR}.
+     * Groups the errors in a set of traces, without comparing them with the time before. The traces
+     * must have been created with {@code Kind.ERROR}.
      */
-    public static List<ErrorReport.Group> groupsOf(FilteredTraces filteredTraces)
-            throws InterruptedException {
-        ErrorGroups all = new ErrorGroups(filteredTraces, false);
-        return all.groups.stream().map(all::describe).toList();
+    public static ErrorGroups of(FilteredTraces filteredTraces) throws InterruptedException {
+        return new ErrorGroups(filteredTraces, false);
+    }
+
+    /** Returns each error that is not noise, also those whose messages share a group. */
+    public List<CountedError> errors() {
+        Map<String, CountedError> byId = new TreeMap<>();
+        byKey.values().stream()
+                .filter(one -> !one.isNoise())
+                .map(ErrorGroup::counted)
+                .forEach(error -> byId.merge(error.id(), error, CountedError::plus));
+        return List.copyOf(byId.values());
+    }
+
+    /**
+     * Returns the groups of some of the {@link #errors}, the worst first. A group of several
+     * messages counts only those that are wanted, but has the ID that it has in the report.
+     *
+     * @param wanted tests the {@link CountedError#id}
+     */
+    public List<ErrorReport.Group> groupsOf(Predicate<String> wanted) {
+        List<ErrorGroup> parts = new ArrayList<>();
+        for (ErrorGroup group : groups) {
+            group.members().stream()
+                    .map(byKey::get)
+                    .filter(one -> !one.isNoise() && wanted.test(one.counted().id()))
+                    .map(one -> new ErrorGroup(group.key(), one.key(), one.tally()))
+                    .reduce(ErrorGroup::add)
+                    .ifPresent(
+                            part -> {
+                                if (group.isDoubted()) {
+                                    part.doubt();
+                                }
+                                parts.add(part);
+                            });
+        }
+        return sorted(parts).stream().map(this::describe).toList();
     }
 
     private ErrorReport.Group describe(ErrorGroup group) {
@@ -123,7 +163,6 @@ public final class ErrorGroups {
 
     private List<ErrorGroup> group() {
         IncompleteTraces fragments = new IncompleteTraces(filteredTraces.session().now());
-        Map<ErrorKey, ErrorGroup> byKey = new HashMap<>();
         errors.tallies()
                 .forEach(
                         (key, tally) -> {

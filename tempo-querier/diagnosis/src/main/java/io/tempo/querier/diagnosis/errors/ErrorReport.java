@@ -1,7 +1,5 @@
 package io.tempo.querier.diagnosis.errors;
 
-import com.fasterxml.jackson.annotation.JsonIgnore;
-
 import io.tempo.querier.diagnosis.SampleSize;
 
 import java.util.List;
@@ -58,7 +56,6 @@ public record ErrorReport(
      * @param lastUnixMs when the last span with the error ended
      * @param query TraceQL that finds the spans with the error
      * @param examples the newest occurrences
-     * @param idWithoutLog the id that the error has without log records, as in route series
      */
     public record Group(
             String id,
@@ -86,8 +83,7 @@ public record ErrorReport(
             long lastUnixMs,
             String query,
             List<Root> roots,
-            List<Example> examples,
-            @JsonIgnore String idWithoutLog) {}
+            List<Example> examples) {}
 
     /** An error message as it was sent, and the number of requests that have it. */
     public record Message(String text, long count) {}

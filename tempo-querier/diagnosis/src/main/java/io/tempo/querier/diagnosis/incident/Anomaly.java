@@ -24,7 +24,24 @@ sealed interface Anomaly permits ErrorAnomaly, DelayAnomaly, SilenceAnomaly {
         SILENCE
     }
 
+    /** How many errors an anomaly adds up. */
+    enum Scope {
+        /** One error; also the scope of delays and silences. */
+        SINGLE,
+        /** Many similar errors; see {@link ErrorPools}. */
+        POOL,
+        /** All failures of a route or a service. */
+        ALL;
+
+        /** Begins the error in the subject of a pool, and no error's ID. */
+        static final String POOL_MARK = "*";
+    }
+
     Kind kind();
+
+    default Scope scope() {
+        return Scope.SINGLE;
+    }
 
     /**
      * Returns what differed. Its route is "" if the anomaly concerns all routes. If all services

@@ -127,6 +127,14 @@ final class AnomalyDetector {
         return anomalies.found;
     }
 
+    /** Finds the anomalies in the sum of some errors of a service, in each route and in all. */
+    static List<Anomaly> inSum(
+            SeriesSet series, CallGraph graph, SeriesKey subject, List<SeriesKey> errors) {
+        AnomalyDetector anomalies = new AnomalyDetector(series, graph);
+        anomalies.addErrorsInRoutes(subject, errors);
+        return anomalies.found;
+    }
+
     /**
      * Finds the times in which a service had unusually many errors. Occurrences of an error that
      * failed their request and ones that were handled are counted together. The two cannot be told

@@ -286,13 +286,13 @@ final class ChangePointSearch {
      */
     private static boolean isBad(Baseline usual, int from, int to) {
         double bad = usual.limits().bad(from, to).requests();
-        double least =
-                !isKnown(usual)
-                        ? MOST
-                        : usual.share() >= MOST
-                                ? 2
-                                : Math.min(FACTOR * usual.share(), (1 + usual.share()) / 2);
+        double least = isKnown(usual) ? leastBadShare(usual.share()) : MOST;
         return bad > 0 && bad >= least * usual.limits().all(from, to).requests();
+    }
+
+    /** Returns the share of bad requests that is much higher than a usual one; 2 if none is. */
+    static double leastBadShare(double usual) {
+        return usual >= MOST ? 2 : Math.min(FACTOR * usual, (1 + usual) / 2);
     }
 
     private Run growFrom(int start, Baseline usual) {

@@ -9,10 +9,12 @@ import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Set;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -53,15 +55,15 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
         anomalies.addAll(
                 SilenceDetector.in(
                         series, graph, Math.clamp(grid.stepOf(arrivedSecond), 0, grid.steps())));
-        return of(Fault.among(anomalies, graph), series, rangeEnd);
+        return of(Fault.among(anomalies, series, graph), series, rangeEnd);
     }
 
     /** Finds errors and slowdowns among the traces of a filter, which may stop without a fault. */
     static List<DetectedIncident> inFiltered(SeriesSet series, long rangeEnd)
             throws InterruptedException {
         CallGraph graph = new CallGraph(series);
-        return of(
-                Fault.among(AnomalyDetector.in(series, graph, Set.of()), graph), series, rangeEnd);
+        List<Anomaly> anomalies = AnomalyDetector.in(series, graph, Set.of());
+        return of(Fault.among(anomalies, series, graph), series, rangeEnd);
     }
 
     private static List<DetectedIncident> of(List<Fault> faults, SeriesSet series, long rangeEnd) {
@@ -123,13 +125,52 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
 
     /** Returns whether other environments have traces that look like those of this incident. */
     boolean showsElsewhere() {
+        if (series.environment().isEmpty() || isSilence()) {
+            return false;
+        }
         Anomaly cause = cause();
-        ToDoubleFunction<SeriesSet> affected =
-                set -> set.sumAligned(cause.buckets(), 1).stored(cause.from(), cause.to(), 1);
-        return series.environment().isPresent()
-                && !isSilence()
-                && affected.applyAsDouble(series.ofAllEnvironments())
-                        > affected.applyAsDouble(series);
+        ToDoubleFunction<SeriesSet> affected;
+        if (cause instanceof ErrorAnomaly) {
+            // The incident may claim any error of its services.
+            List<SeriesKey> errors =
+                    failingServices().stream()
+                            .flatMap(
+                                    service ->
+                                            series
+                                                    .ofAllEnvironments()
+                                                    .keysOf(service, key -> key.kind().isError())
+                                                    .stream())
+                            .toList();
+            int from = series.grid().stepOf(start);
+            int to = series.grid().stepOf(end) + 1;
+            affected = set -> set.sum(errors).stored(from, to);
+        } else {
+            affected =
+                    set -> set.sumAligned(cause.buckets(), 1).stored(cause.from(), cause.to(), 1);
+        }
+        return affected.applyAsDouble(series.ofAllEnvironments()) > affected.applyAsDouble(series);
+    }
+
+    /** Returns the services whose errors the incident counts; none unless it is about errors. */
+    private Set<String> failingServices() {
+        return fault.anomalies().stream()
+                .filter(one -> one instanceof ErrorAnomaly && one.kind() == kind())
+                .map(one -> one.subject().service())
+                .collect(Collectors.toSet());
+    }
+
+    /**
+     * Returns whether another incident has errors in one of this one's services, at the same time
+     * and in the same environment. One that was found among a filter's traces has all environments.
+     */
+    boolean competesWith(DetectedIncident other) {
+        return !equals(other)
+                && start < other.end
+                && other.start < end
+                && (series.environment().isEmpty()
+                        || other.series.environment().isEmpty()
+                        || series.environment().equals(other.series.environment()))
+                && !Collections.disjoint(failingServices(), other.failingServices());
     }
 
     IncidentId id() {

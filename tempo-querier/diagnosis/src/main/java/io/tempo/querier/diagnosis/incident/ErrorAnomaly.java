@@ -31,6 +31,14 @@ record ErrorAnomaly(
     }
 
     @Override
+    public Scope scope() {
+        if (subject.error().isEmpty()) {
+            return Scope.ALL;
+        }
+        return subject.error().startsWith(Scope.POOL_MARK) ? Scope.POOL : Scope.SINGLE;
+    }
+
+    @Override
     public double harm() {
         return extraRequests;
     }

@@ -1,21 +1,15 @@
 package io.tempo.querier.diagnosis.incident;
 
-import io.tempo.core.index.facts.SeriesKey;
-import io.tempo.core.names.ServiceNamer;
-import io.tempo.querier.diagnosis.DiagnosisFilter;
+import com.google.common.collect.Iterables;
+
 import io.tempo.querier.diagnosis.changes.BadCalls;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
-import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
-import io.tempo.querier.diagnosis.incident.series.RequestSums;
-import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
@@ -25,26 +19,17 @@ import java.util.stream.Collectors;
  */
 final class ErrorDescriber {
 
-    /**
-     * An incident of errors is dropped as a false alarm unless at least this share of its errors is
-     * confirmed in whole traces. Detection looks at each block by itself, and there an error can
-     * seem to begin in a span that only passed it on from a span in another block.
-     */
-    private static final double CONFIRMED_SHARE = 0.2;
-
+    private final RatedIncident rated;
     private final DetectedIncident detected;
     private final FilteredTraces filteredTraces;
     private final IncidentText wording;
 
-    /**
-     * The error groups of whole traces, except noise; null until {@link #errorGroups} is called.
-     */
-    private List<ErrorReport.Group> errorGroups;
+    /** Null until {@link #assignment} is called. */
+    private ErrorAssignment assignment;
 
-    private Set<String> groupIds = Set.of();
-
-    ErrorDescriber(DetectedIncident detected, FilteredTraces filteredTraces, IncidentText wording) {
-        this.detected = detected;
+    ErrorDescriber(RatedIncident rated, FilteredTraces filteredTraces, IncidentText wording) {
+        this.rated = rated;
+        this.detected = rated.detected();
         this.filteredTraces = filteredTraces;
         this.wording = wording;
     }
@@ -57,33 +42,23 @@ final class ErrorDescriber {
     Optional<Findings> describe(
             ErrorAnomaly cause, boolean withAttributes, UnaryOperator<String> messages)
             throws InterruptedException {
-        List<ErrorReport.Group> groups = confirmedGroups();
-        long requests =
-                Math.max(
-                        groups.stream()
-                                .mapToLong(
-                                        group ->
-                                                cause.fails()
-                                                        ? group.failed()
-                                                        : group.refused() + group.cancelled())
-                                .sum(),
-                        groups.stream().mapToLong(ErrorReport.Group::requests).max().orElse(0));
+        // Errors confirm an incident even if they count in another, so that no alert is lost.
+        List<ErrorReport.Group> evidence = assignment().evidence();
+        long confirmed = countOf(evidence, cause);
         double detectedRequests =
                 cause.extraRequests() / Math.max(1, cause.inside().bad().meanCalls());
-        if (requests == 0
+        if (confirmed == 0
                 || (filteredTraces.filter().isEverything()
                         && !detected.isOngoing()
-                        && requests < CONFIRMED_SHARE * detectedRequests)) {
+                        && confirmed < ErrorClaims.CONFIRMED_SHARE * detectedRequests)) {
             return Optional.empty();
         }
+        List<ErrorReport.Group> claimed = assignment().claimedGroups();
+        List<ErrorReport.Group> shown = claimed.isEmpty() ? evidence : claimed;
         ErrorReport.Group first =
-                groups.stream()
-                        .filter(group -> isOf(group, cause.subject()))
-                        .findFirst()
-                        .orElse(groups.getFirst());
-        long failed = groups.stream().mapToLong(ErrorReport.Group::failed).sum();
-        boolean mostFailed = 2 * failed > requests;
-        Findings.Requests affected = requestsOf(groups, requests);
+                Iterables.getFirst(assignment().groupsOf(cause), shown.getFirst());
+        List<ErrorReport.Group> own = assignment().ownGroups();
+        Findings.Requests affected = requestsOf(own, shown, cause);
         String message = messages.apply(first.message());
         Optional<DelayAnomaly> delay = delayBehind(first);
         return Optional.of(
@@ -93,44 +68,55 @@ final class ErrorDescriber {
                         detected.fault().inOneRoute(cause, ErrorAnomaly.class),
                         delay.map(this::timeoutTitle)
                                 .orElseGet(() -> wording.errors(cause, first, message)),
-                        wording.harm(
-                                mostFailed ? "failed" : "had the error",
-                                mostFailed ? failed : requests,
-                                affected.isEstimate(),
-                                affected.routes()),
+                        harmOf(own, affected),
                         new IncidentReport.Cause(first.id(), first.exceptionType(), message),
                         spansOf(first, cause, withAttributes),
                         affected));
     }
 
-    private List<ErrorReport.Group> confirmedGroups() throws InterruptedException {
-        List<Anomaly> anomalies = new ArrayList<>();
-        for (Anomaly anomaly : detected.fault().anomalies()) {
-            if (anomaly.kind() == detected.kind() && isConfirmed(anomaly)) {
-                anomalies.add(anomaly);
-            }
-        }
-        List<ErrorReport.Group> groups =
-                errorGroups().stream()
-                        .filter(
+    /**
+     * A request has one cause, but may have any number of handled errors. So of these, only the
+     * largest group is certain to count no request twice.
+     */
+    private static long countOf(List<ErrorReport.Group> groups, ErrorAnomaly cause) {
+        long caused =
+                groups.stream()
+                        .mapToLong(
                                 group ->
-                                        anomalies.stream()
-                                                .anyMatch(one -> isOf(group, one.subject())))
-                        .toList();
-        Set<String> ofOthers = detected.fault().errorsOfOthers();
-        List<ErrorReport.Group> own =
-                groups.stream().filter(group -> !ofOthers.contains(group.idWithoutLog())).toList();
-        // An incident without groups is not listed, although it may be the most severe one.
-        return own.isEmpty() ? groups : own;
+                                        cause.fails()
+                                                ? group.failed()
+                                                : group.refused() + group.cancelled())
+                        .sum();
+        return groups.stream()
+                .collect(
+                        Collectors.toMap(
+                                ErrorReport.Group::id, ErrorReport.Group::requests, Long::sum))
+                .values()
+                .stream()
+                .reduce(caused, Math::max);
     }
 
-    private static Findings.Requests requestsOf(List<ErrorReport.Group> groups, long count) {
+    private String harmOf(List<ErrorReport.Group> own, Findings.Requests affected) {
+        if (own.isEmpty()) {
+            return "its requests count in another incident of this time";
+        }
+        long failed = own.stream().mapToLong(ErrorReport.Group::failed).sum();
+        boolean mostFailed = 2 * failed > affected.count();
+        return wording.harm(
+                mostFailed ? "failed" : "had the error",
+                mostFailed ? failed : affected.count(),
+                affected.isEstimate(),
+                affected.routes());
+    }
+
+    private static Findings.Requests requestsOf(
+            List<ErrorReport.Group> own, List<ErrorReport.Group> shown, ErrorAnomaly cause) {
         return new Findings.Requests(
-                count,
-                groups.stream().anyMatch(ErrorReport.Group::estimated),
-                Findings.mostFirst(groups.stream().flatMap(group -> group.roots().stream())),
-                groups.stream().mapToLong(ErrorReport.Group::firstUnixMs).min().orElseThrow(),
-                groups.stream().mapToLong(ErrorReport.Group::lastUnixMs).max().orElseThrow());
+                countOf(own, cause),
+                own.stream().anyMatch(ErrorReport.Group::estimated),
+                Findings.mostFirst(own.stream().flatMap(group -> group.roots().stream())),
+                shown.stream().mapToLong(ErrorReport.Group::firstUnixMs).min().orElseThrow(),
+                shown.stream().mapToLong(ErrorReport.Group::lastUnixMs).max().orElseThrow());
     }
 
     private Findings.Spans spansOf(
@@ -169,61 +155,15 @@ final class ErrorDescriber {
                 + ", and requests time out";
     }
 
-    private List<ErrorReport.Group> errorGroups() throws InterruptedException {
-        if (errorGroups == null) {
-            errorGroups =
-                    ErrorGroups.groupsOf(filteredTraces).stream()
-                            .filter(group -> !group.noise())
-                            .toList();
-            groupIds =
-                    errorGroups.stream()
-                            .map(ErrorReport.Group::idWithoutLog)
-                            .collect(Collectors.toSet());
-        }
-        return errorGroups;
-    }
-
-    /**
-     * Returns whether whole traces have the error of an anomaly. If no group has the error's id,
-     * the groups that resemble it must have {@link #CONFIRMED_SHARE} of its errors, so that a rare
-     * unrelated error confirms nothing. With a filter, one request is enough, since the series may
-     * count traces that the filter leaves out.
-     */
+    /** Returns whether whole traces have the error of an anomaly. */
     boolean isConfirmed(Anomaly anomaly) throws InterruptedException {
-        long confirmed =
-                errorGroups().stream()
-                        .filter(group -> isOf(group, anomaly.subject()))
-                        .mapToLong(ErrorReport.Group::requests)
-                        .sum();
-        DiagnosisFilter time = filteredTraces.filter();
-        if (confirmed == 0
-                || groupIds.contains(anomaly.subject().error())
-                || !time.isEverything()) {
-            return confirmed > 0;
-        }
-        TimeGrid grid = detected.series().grid();
-        RequestSums inFragments =
-                detected.series()
-                        .sum(anomaly.buckets().keySet())
-                        .between(
-                                grid.stepOf(time.startSeconds()),
-                                grid.stepOf(time.endSeconds()) + 1);
-        return confirmed >= CONFIRMED_SHARE * inFragments.requests();
+        return assignment().isConfirmed(anomaly);
     }
 
-    /**
-     * Returns whether an error group is about the same error as the time series {@code subject}.
-     * Normally both have the same error id. But a series is computed from single blocks and a group
-     * from whole traces, so the ids can differ. If no group has the series' id, services and
-     * operations are compared instead.
-     */
-    private boolean isOf(ErrorReport.Group group, SeriesKey subject) {
-        if (groupIds.contains(subject.error())) {
-            return group.idWithoutLog().equals(subject.error());
+    private ErrorAssignment assignment() throws InterruptedException {
+        if (assignment == null) {
+            assignment = new ErrorAssignment(rated, filteredTraces);
         }
-        return ServiceNamer.isShownAs(subject.service(), group.service())
-                && (subject.error().isEmpty()
-                        ? group.failed() > 0
-                        : subject.operation().equals(group.operation()));
+        return assignment;
     }
 }

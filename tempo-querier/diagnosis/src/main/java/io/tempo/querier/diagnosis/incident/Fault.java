@@ -4,11 +4,13 @@ import com.google.common.collect.Sets;
 
 import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
+import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,22 +57,22 @@ final class Fault {
      */
     private final List<Anomaly> anomalies = new ArrayList<>();
 
-    /** All faults that were found together with this one. */
-    private final List<Fault> faults;
-
-    private Fault(CallGraph graph, List<Anomaly> detected, List<Fault> faults, Anomaly first) {
-        this.faults = faults;
+    private Fault(CallGraph graph, List<Anomaly> detected, Anomaly first) {
         this.graph = graph;
         this.detected = detected;
         anomalies.add(first);
     }
 
     /**
-     * Groups anomalies by their common cause. Each group has at least one anomaly that would be an
-     * incident by itself.
+     * Groups the anomalies of a set of series by their common cause. Each group has at least one
+     * anomaly that would be an incident by itself.
      */
-    static List<Fault> among(List<Anomaly> anomalies, CallGraph graph) {
+    static List<Fault> among(List<Anomaly> found, SeriesSet series, CallGraph graph) {
+        ErrorRates rates = new ErrorRates(series);
+        ErrorPools pools = new ErrorPools(series, graph, rates, found);
+        List<Anomaly> anomalies = Stream.concat(found.stream(), pools.all().stream()).toList();
         List<Fault> faults = new ArrayList<>();
+        IdentityHashMap<Anomaly, Fault> faultOf = new IdentityHashMap<>();
         Set<Anomaly> onlyProbes = Sets.newIdentityHashSet();
         anomalies.stream().filter(one -> !affectsUsers(one, anomalies)).forEach(onlyProbes::add);
         // Begin with the anomalies that are harmful enough to be incidents by themselves, since
@@ -81,20 +83,92 @@ final class Fault {
                         .thenComparing(CAUSES_FIRST);
         for (Anomaly anomaly : anomalies.stream().sorted(order).toList()) {
             Optional<Fault> known =
-                    faults.stream().filter(fault -> fault.explains(anomaly)).findFirst();
+                    pools.poolOf(anomaly).map(faultOf::get).or(() -> explaining(anomaly, faults));
             if (known.isPresent()) {
-                // Related faults may all explain an error, which stays with the one that has it.
-                faults.stream()
-                        .filter(fault -> fault.hasErrorOf(anomaly))
-                        .findFirst()
-                        .orElse(known.get())
-                        .anomalies
-                        .add(anomaly);
+                known.get().anomalies.add(anomaly);
+                faultOf.put(anomaly, known.get());
             } else if (anomaly.isHarmful()) {
-                faults.add(new Fault(graph, anomalies, faults, anomaly));
+                faults.add(new Fault(graph, anomalies, anomaly));
+                faultOf.put(anomaly, faults.getLast());
+            }
+        }
+        for (Fault fault : List.copyOf(faults)) {
+            List<Fault> parts = fault.partsAmong(faults, rates);
+            if (!parts.isEmpty()) {
+                // The parts keep the sum's anomalies, which may make them more severe.
+                parts.forEach(part -> part.anomalies.addAll(fault.anomalies));
+                faults.remove(fault);
             }
         }
         return faults;
+    }
+
+    private static Optional<Fault> explaining(Anomaly anomaly, List<Fault> faults) {
+        // Related faults may all explain an error, which stays with the one that has it.
+        return faults.stream()
+                .filter(fault -> fault.explains(anomaly))
+                .findFirst()
+                .map(
+                        first ->
+                                faults.stream()
+                                        .filter(fault -> fault.hasErrorOf(anomaly))
+                                        .findFirst()
+                                        .orElse(first));
+    }
+
+    /**
+     * Returns the faults that stand for this one if it is only the sum of others, as when two
+     * errors of a service overlap or follow each other; otherwise none. These are the parts with
+     * the same culprit, or else the worst part.
+     */
+    private List<Fault> partsAmong(List<Fault> faults, ErrorRates rates) {
+        List<Anomaly> sums = anomalies.stream().filter(Anomaly::isHarmful).toList();
+        if (sums.stream()
+                .anyMatch(
+                        one ->
+                                one.kind() != Anomaly.Kind.FAILURES
+                                        || one.scope() == Anomaly.Scope.SINGLE)) {
+            return List.of();
+        }
+        List<Fault> parts = new ArrayList<>();
+        Set<String> errors = new HashSet<>();
+        for (Fault other : faults) {
+            if (other != this && other.worst().kind() == Anomaly.Kind.FAILURES) {
+                Set<String> own = errorsWithin(worst(), other.anomalies);
+                if (!own.isEmpty()) {
+                    parts.add(other);
+                    errors.addAll(own);
+                }
+            }
+        }
+        if (parts.isEmpty()
+                || !sums.stream().allMatch(one -> rates.explain(errors::contains, one))) {
+            return List.of();
+        }
+        CallGraph.Node culprit = suspect(Anomaly.Kind.FAILURES);
+        List<Fault> alike =
+                parts.stream()
+                        .filter(part -> part.suspect(Anomaly.Kind.FAILURES).equals(culprit))
+                        .toList();
+        return alike.isEmpty() ? List.of(parts.getFirst()) : alike;
+    }
+
+    /**
+     * Returns the IDs of the errors in the time of a sum that have a narrower anomaly, in whichever
+     * fault.
+     */
+    Set<String> errorsWithin(Anomaly sum) {
+        return errorsWithin(sum, detected);
+    }
+
+    private static Set<String> errorsWithin(Anomaly sum, List<Anomaly> anomalies) {
+        return anomalies.stream()
+                .filter(one -> one instanceof ErrorAnomaly && one.isHarmful() && one.overlaps(sum))
+                .filter(one -> one.scope().compareTo(sum.scope()) < 0)
+                .flatMap(one -> one.buckets().keySet().stream())
+                .filter(sum.buckets()::containsKey)
+                .map(SeriesKey::error)
+                .collect(Collectors.toSet());
     }
 
     private boolean hasErrorOf(Anomaly next) {
@@ -107,23 +181,6 @@ final class Fault {
                                                 && known.kind() == next.kind()
                                                 && known.subject().error().equals(error)
                                                 && known.coincidesWith(next));
-    }
-
-    /**
-     * Returns the IDs of the error groups that belong to other faults of the same time, although an
-     * anomaly of all failures of a service may include them in this one.
-     */
-    Set<String> errorsOfOthers() {
-        Set<String> errors =
-                faults.stream()
-                        .flatMap(other -> other.anomalies.stream())
-                        .filter(one -> one.isHarmful() && one.overlaps(worst()))
-                        .map(one -> one.subject().error())
-                        .collect(Collectors.toCollection(HashSet::new));
-        anomalies.stream()
-                .filter(Anomaly::isHarmful)
-                .forEach(one -> errors.remove(one.subject().error()));
-        return errors;
     }
 
     /**
@@ -480,12 +537,20 @@ final class Fault {
         return only(type, anomalies)
                 .filter(
                         one ->
-                                (one.hasSubjectOf(anomaly) || isPartOf(anomaly, one))
+                                (one.hasSubjectOf(anomaly)
+                                                || isPartOf(anomaly, one)
+                                                || isPooledIn(anomaly, one))
                                         && one.subject().isProbe() == anomaly.subject().isProbe()
                                         && !one.subject().route().isEmpty()
-                                        && one.coincidesWith(anomaly))
+                                        && (one.coincidesWith(anomaly) || isPooledIn(anomaly, one)))
                 .min(CAUSES_FIRST)
                 .orElse(anomaly);
+    }
+
+    private static boolean isPooledIn(Anomaly one, Anomaly pool) {
+        return pool.scope() == Anomaly.Scope.POOL
+                && pool.overlaps(one)
+                && pool.buckets().keySet().containsAll(one.buckets().keySet());
     }
 
     /** Returns every service or dependency to which a harmful anomaly of this fault points. */
@@ -529,7 +594,10 @@ final class Fault {
                 .sorted(CAUSES_FIRST)
                 .forEach(one -> worst.putIfAbsent(one.subject().ofAllRoutes(), one));
         List<Anomaly> named =
-                worst.values().stream().filter(one -> !one.subject().error().isEmpty()).toList();
+                worst.values().stream()
+                        .filter(one -> !one.subject().error().isEmpty())
+                        .filter(one -> one.scope() == Anomaly.Scope.SINGLE)
+                        .toList();
         return named.isEmpty() ? List.copyOf(worst.values()) : named;
     }
 

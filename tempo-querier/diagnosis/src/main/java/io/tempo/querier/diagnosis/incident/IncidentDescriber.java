@@ -45,7 +45,7 @@ final class IncidentDescriber {
         this.filteredTraces = filteredTraces;
         this.details = details;
         wording = IncidentText.of(detected);
-        errors = new ErrorDescriber(detected, filteredTraces, wording);
+        errors = new ErrorDescriber(rated, filteredTraces, wording);
     }
 
     /** Returns the described incident; empty if it affected none of the queried traces. */

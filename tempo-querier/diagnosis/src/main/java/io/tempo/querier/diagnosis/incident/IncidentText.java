@@ -2,6 +2,7 @@ package io.tempo.querier.diagnosis.incident;
 
 import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.core.names.ServiceNamer;
+import io.tempo.querier.diagnosis.errors.CountedError;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
@@ -92,6 +93,12 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
 
     static boolean isTimeout(ErrorReport.Group group) {
         return !group.waitingFor().isEmpty() || TIMEOUT.matcher(textOf(group)).find();
+    }
+
+    static boolean isTimeout(CountedError error) {
+        String text =
+                error.key().exceptionType() + " " + error.key().code() + " " + error.message();
+        return error.hasWaited() || TIMEOUT.matcher(text).find();
     }
 
     private static String textOf(ErrorReport.Group group) {

@@ -581,14 +581,18 @@ public final class Incidents {
                         start,
                         Math.max(
                                 start, detected.isOngoing() ? detected.end() : detected.end() - 1));
-        if (isFiltered(detected) && !traces.isEverything() && !detected.isSilence()) {
+        // A filter makes counting slower, so the environment is tested only where it matters.
+        boolean testsEnvironment =
+                (time.isEverything() || detected.cause() instanceof ErrorAnomaly)
+                        && detected.showsElsewhere();
+        if (isFiltered(detected)
+                && !traces.isEverything()
+                && !detected.isSilence()
+                && !testsEnvironment) {
             return filtered.during(time.startSeconds(), time.endSeconds(), CountKey.Kind.ERROR);
         }
-        // A filter makes counting slower, so the environment is tested only where it matters.
         DiagnosisFilter own =
-                time.isEverything() && detected.showsElsewhere()
-                        ? time.withQuery(detected.inEnvironment(time.query()))
-                        : time;
+                testsEnvironment ? time.withQuery(detected.inEnvironment(time.query())) : time;
         Optional<FilteredTraces> page =
                 own.isEverything() && detected.cause() instanceof ErrorAnomaly
                         ? pageFor(detected, limit, start)

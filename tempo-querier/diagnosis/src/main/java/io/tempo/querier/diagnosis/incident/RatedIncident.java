@@ -14,12 +14,14 @@ import java.util.function.Predicate;
  * @param first the occurrence at which the fault reached this severity; the incident itself unless
  *     the fault recurs
  * @param occurrences how often the fault has occurred from {@code first} up to this incident
+ * @param rivals the other incidents that may claim the same errors; see {@link ErrorAssignment}
  */
 record RatedIncident(
         DetectedIncident detected,
         SeverityRules.Rating rating,
         DetectedIncident first,
-        int occurrences) {
+        int occurrences,
+        List<DetectedIncident> rivals) {
 
     /** Provides the series of the day before some incidents. */
     @FunctionalInterface
@@ -36,6 +38,7 @@ record RatedIncident(
         SeverityRules.History history =
                 histories.before(episodes.stream().flatMap(List::stream).toList());
         List<RatedIncident> found = new ArrayList<>();
+        List<DetectedIncident> listed = new ArrayList<>(all);
         for (List<DetectedIncident> episode : episodes) {
             List<RatedIncident> rated = new ArrayList<>();
             for (DetectedIncident one : episode) {
@@ -44,11 +47,22 @@ record RatedIncident(
                 if (rated.stream().noneMatch(earlier -> earlier.includes(next))
                         && !next.isIdleTime(own)) {
                     rated.add(next);
+                } else {
+                    listed.remove(one);
                 }
             }
             rated.stream().filter(one -> wanted.test(one.detected)).forEach(found::add);
         }
-        return found;
+        return found.stream().map(one -> one.withRivalsAmong(listed)).toList();
+    }
+
+    private RatedIncident withRivalsAmong(List<DetectedIncident> others) {
+        return new RatedIncident(
+                detected,
+                rating,
+                first,
+                occurrences,
+                others.stream().filter(detected::competesWith).toList());
     }
 
     /** Groups the occurrences of each fault that follow each other closely, in order of time. */
@@ -88,8 +102,9 @@ record RatedIncident(
                                         last.rating,
                                         last.first,
                                         last.occurrences
-                                                + (one.start() < last.detected.end() ? 0 : 1)))
-                .orElse(new RatedIncident(one, own, one, 1));
+                                                + (one.start() < last.detected.end() ? 0 : 1),
+                                        List.of()))
+                .orElse(new RatedIncident(one, own, one, 1, List.of()));
     }
 
     Severity severity() {

@@ -1,5 +1,8 @@
 package io.tempo.querier.diagnosis.incident;
 
+import com.google.common.collect.EnumMultiset;
+import com.google.common.collect.Multiset;
+
 import io.tempo.core.index.facts.RouteSeries;
 import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
@@ -144,12 +147,7 @@ final class SeverityRules {
 
     private Optional<Rating> rate(Anomaly.Kind kind) throws InterruptedException {
         List<Rating> ratings = new ArrayList<>();
-        for (Anomaly anomaly :
-                incident.fault().anomalies().stream()
-                        .filter(one -> one.kind() == kind && one.isHarmful())
-                        .filter(incident.fault()::affectsUsers)
-                        .limit(MAX_ANOMALIES_OF_KIND)
-                        .toList()) {
+        for (Anomaly anomaly : worstOf(kind)) {
             boolean fails = kind == Anomaly.Kind.FAILURES;
             OptionalInt step =
                     switch (anomaly) {
@@ -166,6 +164,22 @@ final class SeverityRules {
             }
         }
         return ratings.stream().min(Comparator.comparingLong(Rating::second));
+    }
+
+    /** Each scope has its own limit, so that many single errors do not displace their sums. */
+    private List<Anomaly> worstOf(Anomaly.Kind kind) {
+        List<Anomaly> worst = new ArrayList<>();
+        Multiset<Anomaly.Scope> scopes = EnumMultiset.create(Anomaly.Scope.class);
+        for (Anomaly one : incident.fault().anomalies()) {
+            if (one.kind() == kind
+                    && one.isHarmful()
+                    && scopes.count(one.scope()) < MAX_ANOMALIES_OF_KIND
+                    && incident.fault().affectsUsers(one)) {
+                scopes.add(one.scope());
+                worst.add(one);
+            }
+        }
+        return worst;
     }
 
     private OptionalInt severeFrom(SilenceAnomaly silence) throws InterruptedException {

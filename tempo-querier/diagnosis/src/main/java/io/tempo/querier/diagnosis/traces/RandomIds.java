@@ -1,12 +1,9 @@
 package io.tempo.querier.diagnosis.traces;
 
-import io.tempo.core.counts.CountSpec;
 import io.tempo.querier.facts.ListOrphans;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.job.SourceSlice;
-import io.tempo.querier.plan.Coverage;
 import io.tempo.querier.plan.FactPlan;
-import io.tempo.querier.plan.JoinStrategy;
 
 import java.util.Comparator;
 import java.util.List;

@@ -125,7 +125,9 @@ final class StoredSums {
                 };
         List<SourceSlice> rest = readDayFiles(query, time, add);
         CountRoutes ofBlocks =
-                new CountRoutes(SelectedTraces.ofAll(ReadWindow.ALL_TIMES, KeyBloomFilter.NONE), stepSeconds);
+                new CountRoutes(
+                        SelectedTraces.ofAll(ReadWindow.ALL_TIMES, KeyBloomFilter.NONE),
+                        stepSeconds);
         List<SourceSlice> stored = rest.stream().filter(one -> one.stored().isPresent()).toList();
         if (stored.size() > ReadBudget.MAX_UNSUMMED_BLOCKS) {
             jobs.sumRoutes(ofBlocks, stored, routes.maxCells(), sum -> add.accept(query.cut(sum)));

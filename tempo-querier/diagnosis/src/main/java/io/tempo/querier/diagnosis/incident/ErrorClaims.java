@@ -1,0 +1,257 @@
+package io.tempo.querier.diagnosis.incident;
+
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multimaps;
+import com.google.common.collect.Multiset;
+
+import io.tempo.core.cause.ErrorKey;
+import io.tempo.core.counts.CountKey;
+import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.errors.CountedError;
+import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.TimeSeries;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Finds the errors of whole traces that belong to one incident's anomalies. Anomalies are detected
+ * in single blocks, where an error can have another key than in whole traces, and some of them add
+ * up many errors. Other incidents may claim the same errors; {@link ErrorAssignment} decides. Not
+ * thread-safe.
+ */
+final class ErrorClaims {
+
+    /**
+     * An incident of errors is dropped as a false alarm unless at least this share of its errors is
+     * confirmed in whole traces. Detection looks at each block by itself, and there an error can
+     * seem to begin in a span that only passed it on from a span in another block.
+     */
+    static final double CONFIRMED_SHARE = 0.2;
+
+    /** Why an error belongs to an incident, the weakest reason first. */
+    enum Claim {
+        /** The incident has an increase in failures that its other errors do not explain. */
+        UNEXPLAINED,
+        /** It is unusual, and has the text of an error with an anomaly. */
+        ALIKE,
+        /** It is one of the many errors of a pool. */
+        POOLED,
+        /** It has an anomaly that would be no incident by itself. */
+        MINOR_ANOMALY,
+        ANOMALY
+    }
+
+    private final DetectedIncident incident;
+    private final DiagnosisFilter time;
+    private final ErrorRates rates;
+    private final Map<String, CountedError> byId = new HashMap<>();
+    private final Map<String, List<CountedError>> byService;
+    private final Map<String, Double> surpluses = new HashMap<>();
+    private final Map<List<String>, List<CountedError>> renamed = new HashMap<>();
+
+    /** Takes the errors that were counted in the traces of {@code time}. */
+    ErrorClaims(DetectedIncident incident, List<CountedError> errors, DiagnosisFilter time) {
+        this.incident = incident;
+        this.time = time;
+        rates = new ErrorRates(incident.series());
+        errors.forEach(error -> byId.put(error.id(), error));
+        byService = Multimaps.asMap(Multimaps.index(errors, error -> error.key().service()));
+    }
+
+    /** Returns the strongest claim on each error that belongs to the incident, by its ID. */
+    Map<String, Claim> all() {
+        Map<String, Claim> claims = new HashMap<>();
+        List<Anomaly> sums = new ArrayList<>();
+        Map<CountedError, Anomaly> named = new HashMap<>();
+        for (Anomaly anomaly : confirmedAnomalies()) {
+            if (anomaly.scope() != Anomaly.Scope.SINGLE) {
+                sums.add(anomaly);
+                continue;
+            }
+            for (CountedError error : errorsOf(anomaly)) {
+                add(claims, error, anomaly.isHarmful() ? Claim.ANOMALY : Claim.MINOR_ANOMALY);
+                named.putIfAbsent(error, anomaly);
+            }
+        }
+        named.forEach((error, anomaly) -> addAlike(claims, error, anomaly));
+        sums.stream()
+                .filter(sum -> sum.scope() == Anomaly.Scope.POOL)
+                .forEach(pool -> addVariants(claims, pool));
+        sums.forEach(sum -> addUnexplained(claims, sum));
+        return claims;
+    }
+
+    /** Returns the IDs of all errors that the incident's anomalies count, even as usual ones. */
+    Set<String> evidence() {
+        return confirmedAnomalies().stream()
+                .flatMap(anomaly -> errorsOf(anomaly).stream())
+                .map(CountedError::id)
+                .collect(Collectors.toSet());
+    }
+
+    private List<Anomaly> confirmedAnomalies() {
+        return incident.fault().anomalies().stream()
+                .filter(anomaly -> anomaly.kind() == incident.kind() && isConfirmed(anomaly))
+                .toList();
+    }
+
+    private static void add(Map<String, Claim> claims, CountedError error, Claim claim) {
+        claims.merge(error.id(), claim, (a, b) -> a.compareTo(b) >= 0 ? a : b);
+    }
+
+    /** Adds the same error in rarer operations, and time-outs with or without the callee's span. */
+    private void addAlike(Map<String, Claim> claims, CountedError known, Anomaly anomaly) {
+        for (CountedError error : errorsIn(known.key().service())) {
+            if (!claims.containsKey(error.id())
+                    && areAlike(known, error)
+                    && !rates.isUsual(error.id(), anomaly)) {
+                add(claims, error, Claim.ALIKE);
+            }
+        }
+    }
+
+    private static boolean areAlike(CountedError one, CountedError other) {
+        ErrorKey a = one.key();
+        ErrorKey b = other.key();
+        return a.exceptionType().equals(b.exceptionType())
+                && a.code().equals(b.code())
+                && a.peer().equals(b.peer())
+                && (one.message().equals(other.message())
+                        || (a.operation().equals(b.operation())
+                                && IncidentText.isTimeout(one)
+                                && IncidentText.isTimeout(other)));
+    }
+
+    /** Adds the unusual errors of a pool of which several differ only in their message. */
+    private void addVariants(Map<String, Claim> claims, Anomaly pool) {
+        List<CountedError> unusual =
+                errorsOf(pool).stream().filter(error -> !rates.isUsual(error.id(), pool)).toList();
+        Multiset<ErrorKey> messages = HashMultiset.create();
+        unusual.forEach(error -> messages.add(error.key().withOtherMessages()));
+        unusual.stream()
+                .filter(
+                        error ->
+                                messages.count(error.key().withOtherMessages())
+                                        >= ErrorPools.LEAST_ERRORS)
+                .forEach(error -> add(claims, error, Claim.POOLED));
+    }
+
+    /**
+     * Adds further errors of a sum while its increase is unexplained: first the unusual ones, then
+     * all. So the errors that a service always has do not count in its incidents.
+     */
+    private void addUnexplained(Map<String, Claim> claims, Anomaly sum) {
+        Set<String> known = incident.fault().errorsWithin(sum);
+        Predicate<String> isKnown = error -> known.contains(error) || claims.containsKey(error);
+        for (boolean onlyUnusual : List.of(true, false)) {
+            if (!rates.explain(isKnown, sum)) {
+                errorsOf(sum).stream()
+                        .filter(error -> !isKnown.test(error.id()))
+                        .filter(error -> !onlyUnusual || !rates.isUsual(error.id(), sum))
+                        .forEach(error -> add(claims, error, Claim.UNEXPLAINED));
+            }
+        }
+    }
+
+    /**
+     * Returns whether whole traces have the error of an anomaly. If none has the error's ID, the
+     * errors that stand for it must make up {@link #CONFIRMED_SHARE} of it, so that a rare
+     * unrelated error confirms nothing. With a filter, one request is enough, since the series may
+     * count traces that the filter leaves out.
+     */
+    boolean isConfirmed(Anomaly anomaly) {
+        if (byId.containsKey(anomaly.subject().error())) {
+            return true;
+        }
+        long confirmed = errorsOf(anomaly).stream().mapToLong(CountedError::requests).sum();
+        return confirmed > 0
+                && (!time.isEverything()
+                        || confirmed
+                                >= CONFIRMED_SHARE
+                                        * inTime(
+                                                incident.series().sum(anomaly.buckets().keySet())));
+    }
+
+    /** Returns the errors that an anomaly's series count, under their keys in whole traces. */
+    List<CountedError> errorsOf(Anomaly anomaly) {
+        Set<SeriesKey> keys = anomaly.buckets().keySet();
+        List<CountedError> errors = new ArrayList<>();
+        for (SeriesKey key : keys) {
+            if (byId.containsKey(key.error())) {
+                errors.add(byId.get(key.error()));
+            }
+        }
+        // Joining a trace can change the key of its error: a time-out gets the span that it waited
+        // for, or a call the message of its caller. The requests then move from one ID to another.
+        Map<String, Double> missing =
+                keys.stream()
+                        .map(key -> key.ofAllRoutes().as(SeriesKey.Kind.FAILURES))
+                        .distinct()
+                        .collect(
+                                Collectors.groupingBy(
+                                        SeriesKey::operation,
+                                        Collectors.summingDouble(
+                                                key -> -surplusOf(key.service(), key.error()))));
+        missing.forEach(
+                (operation, requests) -> {
+                    if (requests > 0) {
+                        renamedIn(anomaly.subject().service(), operation).stream()
+                                .filter(error -> isMovedBy(error, requests))
+                                .forEach(errors::add);
+                    }
+                });
+        return errors.stream().distinct().toList();
+    }
+
+    private boolean isMovedBy(CountedError error, double missing) {
+        return 2 * missing >= surplusOf(error.key().service(), error.id());
+    }
+
+    /**
+     * Returns the errors of an operation that the series mostly count under other IDs. Where there
+     * are too many operations, either side may have lost their names.
+     */
+    private List<CountedError> renamedIn(String service, String operation) {
+        Predicate<String> matches =
+                other ->
+                        other.equals(operation)
+                                || operation.isEmpty()
+                                || other.equals(CountKey.OTHER_OPERATIONS);
+        return renamed.computeIfAbsent(
+                List.of(service, operation),
+                _ ->
+                        errorsIn(service).stream()
+                                .filter(error -> matches.test(error.key().operation()))
+                                .filter(
+                                        error ->
+                                                2 * surplusOf(service, error.id())
+                                                        > (double) error.requests())
+                                .toList());
+    }
+
+    /** Returns how many more requests have an error in whole traces than in the series. */
+    private double surplusOf(String service, String error) {
+        return surpluses.computeIfAbsent(
+                service + " " + error,
+                _ ->
+                        (double) (byId.containsKey(error) ? byId.get(error).requests() : 0)
+                                - inTime(rates.of(service, error)));
+    }
+
+    private double inTime(TimeSeries errors) {
+        TimeGrid grid = incident.series().grid();
+        return errors.between(grid.stepOf(time.startSeconds()), grid.stepOf(time.endSeconds()) + 1)
+                .requests();
+    }
+
+    private List<CountedError> errorsIn(String service) {
+        return byService.getOrDefault(service, List.of());
+    }
+}

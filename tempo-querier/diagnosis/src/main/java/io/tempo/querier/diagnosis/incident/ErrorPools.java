@@ -1,0 +1,231 @@
+package io.tempo.querier.diagnosis.incident;
+
+import com.google.common.collect.Multimaps;
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
+import com.google.common.math.Quantiles;
+
+import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.querier.diagnosis.incident.series.CallGraph;
+import io.tempo.querier.diagnosis.incident.series.SeriesSet;
+import io.tempo.querier.diagnosis.incident.series.TimeSeries;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Recognizes a fault that is spread over many errors, such as one whose message names a product.
+ * Each of its errors is too rare to show when the fault began and ended, so their anomalies seem to
+ * be unrelated. A <em>pool</em> is the anomaly of their sum, which has the fault's true times. Not
+ * thread-safe.
+ */
+final class ErrorPools {
+
+    /** A pool needs this many unusual errors. */
+    static final int LEAST_ERRORS = 3;
+
+    /** An error that is this many times as frequent as the median one is left out of a pool. */
+    private static final int OUTLIER_FACTOR = 10;
+
+    /** The log-likelihood ratio that sets an error apart from its pool, before multiple testing. */
+    private static final double SIGNIFICANT = 7;
+
+    /** So many similar bursts of different errors are one fault whose message changes over time. */
+    private static final int MANY_BURSTS = 8;
+
+    private static final Comparator<Anomaly> WORST_FIRST =
+            Comparator.comparingDouble(pool -> -pool.harm());
+
+    private final SeriesSet series;
+    private final CallGraph graph;
+    private final ErrorRates rates;
+    private final List<Anomaly> pools = new ArrayList<>();
+    private final IdentityHashMap<Anomaly, Anomaly> poolOfMember = new IdentityHashMap<>();
+
+    /** Finds the pools around the anomalies of single errors. */
+    ErrorPools(SeriesSet series, CallGraph graph, ErrorRates rates, List<Anomaly> anomalies) {
+        this.series = series;
+        this.graph = graph;
+        this.rates = rates;
+        List<Anomaly> singles =
+                anomalies.stream()
+                        .filter(one -> one.kind() == Anomaly.Kind.FAILURES)
+                        .filter(one -> one.scope() == Anomaly.Scope.SINGLE)
+                        .toList();
+        Multimaps.asMap(Multimaps.index(singles, one -> subjectOf(one.subject())))
+                .forEach(this::addPools);
+    }
+
+    List<Anomaly> all() {
+        return pools;
+    }
+
+    /** Returns the pool whose fault an anomaly is a part of, if there is one. */
+    Optional<Anomaly> poolOf(Anomaly anomaly) {
+        return Optional.ofNullable(poolOfMember.get(anomaly));
+    }
+
+    /** The errors of a pool have one service and dependency, and so one culprit. */
+    private static SeriesKey subjectOf(SeriesKey error) {
+        return new SeriesKey(
+                        error.service(),
+                        "",
+                        SeriesKey.Kind.FAILURES,
+                        error.peer(),
+                        "",
+                        "",
+                        Anomaly.Scope.POOL_MARK + error.service(),
+                        error.deployment(),
+                        1,
+                        error.isProbe())
+                .pooled();
+    }
+
+    private void addPools(SeriesKey subject, List<Anomaly> singles) {
+        List<SeriesKey> keys =
+                series.keysOf(
+                        subject.service(),
+                        key -> key.kind().isError() && subjectOf(key).equals(subject));
+        RangeSet<Integer> times = TreeRangeSet.create();
+        singles.stream()
+                .filter(Anomaly::isHarmful)
+                .forEach(one -> times.add(Range.closedOpen(one.from(), one.to())));
+        List<Anomaly> found = new ArrayList<>();
+        for (Range<Integer> time : times.asRanges()) {
+            poolsIn(subject, keys, time.lowerEndpoint(), time.upperEndpoint()).stream()
+                    .filter(pool -> !found.contains(pool))
+                    .forEach(found::add);
+        }
+        found.sort(WORST_FIRST);
+        for (Anomaly pool : found) {
+            Set<SeriesKey> errors = unusualErrorsOf(pool);
+            if (errors.size() >= LEAST_ERRORS) {
+                pools.add(pool);
+                addMembers(pool, errors, singles);
+            }
+        }
+        series.forgetRoutes();
+    }
+
+    /** Searches the sum of the errors that do not stand out between two steps. */
+    private List<Anomaly> poolsIn(SeriesKey subject, List<SeriesKey> keys, int from, int to) {
+        Map<String, Double> counts = new HashMap<>();
+        for (SeriesKey key : keys) {
+            counts.computeIfAbsent(
+                    key.error(), error -> rates.of(key.service(), error).stored(from, to));
+        }
+        counts.values().removeIf(count -> count == 0);
+        if (counts.size() < LEAST_ERRORS) {
+            return List.of();
+        }
+        double most = OUTLIER_FACTOR * Quantiles.median().compute(counts.values());
+        List<SeriesKey> similar =
+                keys.stream().filter(key -> counts.getOrDefault(key.error(), 0.0) <= most).toList();
+        List<Anomaly> rough = detect(subject, similar, from, to);
+        if (rough.isEmpty()) {
+            return rough;
+        }
+        // The service's usual errors blur the start and the end.
+        List<SeriesKey> unusual =
+                similar.stream()
+                        .filter(key -> !rates.isUsual(key.error(), rough.getFirst()))
+                        .toList();
+        return unusual.size() == similar.size() ? rough : detect(subject, unusual, from, to);
+    }
+
+    private List<Anomaly> detect(SeriesKey subject, List<SeriesKey> keys, int from, int to) {
+        return AnomalyDetector.inSum(series, graph, subject, keys).stream()
+                .filter(pool -> pool.isHarmful() && pool.kind() == Anomaly.Kind.FAILURES)
+                .filter(pool -> pool.from() < to && from < pool.to())
+                .sorted(WORST_FIRST)
+                .toList();
+    }
+
+    /** Returns one key, without a route, for each error that is unusual in a pool's time. */
+    private Set<SeriesKey> unusualErrorsOf(Anomaly pool) {
+        return pool.buckets().keySet().stream()
+                .filter(key -> series.sum(List.of(key)).stored(pool.from(), pool.to()) > 0)
+                .map(key -> key.ofAllRoutes().as(SeriesKey.Kind.FAILURES))
+                .distinct()
+                .filter(key -> !rates.isUsual(key.error(), pool))
+                .collect(Collectors.toSet());
+    }
+
+    private void addMembers(Anomaly pool, Set<SeriesKey> errors, List<Anomaly> singles) {
+        Map<String, Long> byOperation =
+                errors.stream()
+                        .collect(
+                                Collectors.groupingBy(SeriesKey::operation, Collectors.counting()));
+        List<Anomaly> candidates =
+                singles.stream()
+                        .filter(one -> !poolOfMember.containsKey(one) && one.overlaps(pool))
+                        .filter(
+                                one ->
+                                        byOperation.size() >= LEAST_ERRORS
+                                                || byOperation.getOrDefault(
+                                                                one.subject().operation(), 0L)
+                                                        >= LEAST_ERRORS)
+                        .filter(one -> isMostlyWithin(one, pool))
+                        .toList();
+        TimeSeries all = series.sum(pool.buckets().keySet());
+        // Each error was searched for its most unusual period, which chance alone makes unusual.
+        double steps = pool.to() - pool.from();
+        double significant = SIGNIFICANT + Math.log(errors.size() * steps * steps);
+        List<Anomaly> bursts = new ArrayList<>();
+        for (Anomaly one : candidates) {
+            if (concentration(one, pool, all) < significant) {
+                poolOfMember.put(one, pool);
+            } else {
+                bursts.add(one);
+            }
+        }
+        for (Anomaly burst : bursts) {
+            long similar =
+                    bursts.stream()
+                            .filter(other -> 3 * other.harm() >= burst.harm())
+                            .map(other -> other.subject().error())
+                            .distinct()
+                            .limit(MANY_BURSTS)
+                            .count();
+            if (similar == MANY_BURSTS) {
+                poolOfMember.put(burst, pool);
+            }
+        }
+    }
+
+    /** The start and the end of a rare error are too vague to be compared with those of a pool. */
+    private boolean isMostlyWithin(Anomaly single, Anomaly pool) {
+        TimeSeries errors = series.sum(single.buckets().keySet());
+        return (single.subject().route().equals(pool.subject().route())
+                        || pool.subject().route().isEmpty())
+                && 3
+                                * errors.stored(
+                                        Math.max(single.from(), pool.from()),
+                                        Math.min(single.to(), pool.to()))
+                        >= 2 * errors.stored(single.from(), single.to());
+    }
+
+    /**
+     * Returns the log-likelihood ratio for an error being concentrated in its anomaly's time,
+     * against being spread over the pool's time as the pool's failures are.
+     */
+    private double concentration(Anomaly single, Anomaly pool, TimeSeries all) {
+        int from = Math.max(single.from(), pool.from());
+        int to = Math.min(single.to(), pool.to());
+        TimeSeries errors = series.sum(single.buckets().keySet());
+        double inside = errors.stored(from, to);
+        double total = errors.stored(pool.from(), pool.to());
+        double expected = all.stored(from, to) / all.stored(pool.from(), pool.to());
+        return inside <= expected * total
+                ? 0
+                : ChangePointSearch.divergence(inside, total, expected);
+    }
+}

@@ -1,0 +1,65 @@
+package io.tempo.querier.diagnosis.incident;
+
+import com.google.common.collect.ListMultimap;
+import com.google.common.collect.Multimaps;
+
+import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.querier.diagnosis.incident.series.SeriesSet;
+import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.TimeSeries;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/** Looks up single errors, which may be too rare for an anomaly, in series. Not thread-safe. */
+final class ErrorRates {
+
+    /** Errors explain an anomaly if they make up this share of its extra failures. */
+    private static final double EXPLAINED_SHARE = 0.8;
+
+    private final SeriesSet series;
+    private final Map<String, ListMultimap<String, SeriesKey>> keysByService = new HashMap<>();
+
+    ErrorRates(SeriesSet series) {
+        this.series = series;
+    }
+
+    /** Returns the requests with an error in all routes, whatever their outcome. */
+    TimeSeries of(String service, String error) {
+        return series.sum(keysByService.computeIfAbsent(service, this::keysOf).get(error));
+    }
+
+    private ListMultimap<String, SeriesKey> keysOf(String service) {
+        return Multimaps.index(
+                series.keysOf(service, key -> key.kind().isError()), SeriesKey::error);
+    }
+
+    /**
+     * Returns whether an error of an anomaly's service was about as frequent in the hour before the
+     * anomaly as during it.
+     */
+    boolean isUsual(String error, Anomaly anomaly) {
+        TimeSeries errors = of(anomaly.subject().service(), error);
+        TimeSeries requests = series.requestsTo(anomaly.subject().ofAllRoutes());
+        int from = anomaly.from();
+        double before = errors.between(from - TimeGrid.USUAL, from).requests();
+        double requestsBefore = requests.between(from - TimeGrid.USUAL, from).requests();
+        if (before == 0 || requestsBefore < ChangePointSearch.LEAST_USUAL_REQUESTS) {
+            return false;
+        }
+        return errors.between(from, anomaly.to()).requests()
+                < ChangePointSearch.leastBadShare(before / requestsBefore)
+                        * requests.between(from, anomaly.to()).requests();
+    }
+
+    /** Returns whether some of the errors that an anomaly adds up cause nearly all of its harm. */
+    boolean explain(Predicate<String> errors, Anomaly sum) {
+        TimeSeries part =
+                series.sum(
+                        sum.buckets().keySet().stream()
+                                .filter(key -> errors.test(key.error()))
+                                .toList());
+        return part.between(sum.from(), sum.to()).requests() >= EXPLAINED_SHARE * sum.harm();
+    }
+}
