@@ -1,14 +1,19 @@
 package io.tempo.querier.api;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import io.tempo.core.model.GoDuration;
+import io.tempo.core.traceql.metrics.TimeAxis;
+import io.tempo.querier.api.mcp.AnswerLimit;
 import io.tempo.querier.api.mcp.Tool;
 import io.tempo.querier.api.request.ApiException;
+import io.tempo.querier.api.request.MetricsParameters;
 import io.tempo.querier.api.request.Parameters;
 import io.tempo.querier.api.response.JsonTrees;
 import io.tempo.querier.api.text.TypedText;
 import io.tempo.querier.frontend.context.Caller;
 
 import java.time.Clock;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
@@ -61,13 +66,76 @@ final class McpMetrics {
                         .with("q", query)
                         .with("start", range.start())
                         .with("end", range.end());
-        if (form == McpForm.SHORT) {
-            long seconds = Duration.between(range.start(), range.end()).toSeconds();
-            parameters = parameters.with("step", Math.max(1, Math.ceilDiv(seconds, McpForm.STEPS)));
+        MetricsParameters asked = api.parse(parameters, instant, caller);
+        ObjectNode response;
+        if (instant) {
+            response = ask(asked, caller);
+        } else if (form == McpForm.SHORT) {
+            response = inSteps(McpForm.STEPS, asked, caller);
+        } else {
+            response = inFinestSteps(asked, caller);
         }
-        return form.content(
+        response = form.apply(response);
+        ShortSeries.keepLargest(response, form.maxBytes());
+        return form.limited(
                 type,
-                JsonTrees.of(api.whole(parameters, instant, caller).message()),
-                "Narrow the filter, group by fewer attributes, or add | topk(10).");
+                response,
+                "Narrow the filter or the time range, group by fewer attributes, or add |"
+                        + " topk(10).");
+    }
+
+    private ObjectNode ask(MetricsParameters query, Caller caller) throws InterruptedException {
+        return JsonTrees.of(api.whole(query, caller).message());
+    }
+
+    /** Returns the HTTP API's response if it fits, and otherwise one with longer steps. */
+    private ObjectNode inFinestSteps(MetricsParameters query, Caller caller)
+            throws InterruptedException {
+        int maxBytes = McpForm.FULL.maxBytes();
+        ObjectNode response = ask(query, caller);
+        ShortSeries.thinExemplars(response, maxBytes);
+        int steps = ShortSeries.fittingSteps(response, query.axis().intervals(), maxBytes);
+        if (steps >= query.axis().intervals() || query.axis().intervals() <= McpForm.STEPS) {
+            return response;
+        }
+        // Quantiles, averages and topk cannot be computed from the shorter steps.
+        response = inSteps(Math.max(steps, McpForm.STEPS), query, caller);
+        AnswerLimit.addNotice(
+                response, "the detail of steps of " + GoDuration.format(query.axis().stepNanos()));
+        ShortSeries.thinExemplars(response, maxBytes);
+        return response;
+    }
+
+    /**
+     * Runs a query in about this many steps. They end when the query's own steps do, so the last
+     * may be shorter. Leaving it out as unfinished would hide what is happening now.
+     */
+    private ObjectNode inSteps(int steps, MetricsParameters query, Caller caller)
+            throws InterruptedException {
+        TimeAxis fine = query.axis();
+        // The first step of a range query lies before the range, and a second may be cut by it.
+        long step = Math.max(1, Math.ceilDiv(fine.intervals() - 2, steps)) * fine.stepNanos();
+        long start = fine.startNanos() - fine.startNanos() % step;
+        TimeAxis axis = new TimeAxis(start, fine.endNanos(), step);
+        ObjectNode response =
+                ask(
+                        new MetricsParameters(
+                                query.query(),
+                                axis,
+                                false,
+                                false,
+                                query.maxExemplars(),
+                                query.maxSeries()),
+                        caller);
+        response.put("step", GoDuration.format(step));
+        long last = axis.endNanos() - axis.edgeNanos(axis.intervals() - 2);
+        if (last < step) {
+            response.put(
+                    "lastStep",
+                    "only "
+                            + GoDuration.format(last)
+                            + " long, so its counts and sums are lower; rates are comparable");
+        }
+        return response;
     }
 }

@@ -62,7 +62,17 @@ final class MetricsApi {
     /** The answer of a range query or an instant query, without partial ones. */
     Reply<? extends Message> whole(Parameters parameters, boolean instant, Caller caller)
             throws ApiException, InterruptedException {
-        return whole(api.metrics(parameters, instant, caller), caller, Explanation.NONE);
+        return whole(parse(parameters, instant, caller), caller);
+    }
+
+    MetricsParameters parse(Parameters parameters, boolean instant, Caller caller)
+            throws ApiException {
+        return api.metrics(parameters, instant, caller);
+    }
+
+    Reply<? extends Message> whole(MetricsParameters query, Caller caller)
+            throws InterruptedException {
+        return whole(query, caller, Explanation.NONE);
     }
 
     private Reply<? extends Message> whole(

@@ -385,7 +385,7 @@ class DiagnosisTest {
     void manySeriesAreShortenedToo() throws Exception {
         JsonNode answer = tool("traceql-metrics-range", "query", "{ } | rate() by (span.user.id)");
         assertThat(answer.path("series")).isNotEmpty();
-        assertThat(answer.path("omitted").asText()).contains("more entries of series", "topk");
+        assertThat(answer.path("omitted").asText()).contains("largest values were kept", "topk");
     }
 
     private static boolean isHarmless(JsonNode group) {

@@ -11,11 +11,15 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Shortens a JSON response to a size that a language model can read. The fields of an object get
  * equal shares of the space, a list keeps its first entries, and a string keeps its beginning. The
  * field {@code omitted} then says what is missing and how to ask for it.
+ *
+ * <p>The newest data is never the part that is cut: a span keeps its last events, and a time series
+ * is kept or left out as a whole.
  */
 public final class AnswerLimit {
 
@@ -30,6 +34,11 @@ public final class AnswerLimit {
 
     private static final int MAX_NOTICES = 8;
     private static final int MAX_KEY_LENGTH = 60;
+
+    /** The lists that have an entry for each time step, the oldest first. */
+    private static final Set<String> TIME_SERIES = Set.of("samples", "times", "counts");
+
+    private static final String EVENTS = "events";
 
     /** By the name of the field and the unit. */
     private final Map<String, Long> omitted = new LinkedHashMap<>();
@@ -63,6 +72,12 @@ public final class AnswerLimit {
         return answer;
     }
 
+    /** Notes a part that the caller has left out, for the notice that {@link #apply} writes. */
+    public static void addNotice(ObjectNode answer, String part) {
+        JsonNode earlier = answer.get("omitted");
+        answer.put("omitted", earlier == null ? part : earlier.asText() + "; " + part);
+    }
+
     /** The bytes of a value in a message, where the answer is a JSON string. */
     public static int sizeOf(JsonNode value) {
         return value.toString().chars().map(AnswerLimit::sizeOf).sum();
@@ -78,10 +93,25 @@ public final class AnswerLimit {
         }
         return switch (value) {
             case ObjectNode object -> fitFields(object, name, room);
+            case ArrayNode list when isTimeSeries(list, name) -> {
+                note("entries (all) of ", name, list.size());
+                yield list.arrayNode();
+            }
+            case ArrayNode list when name.equals(EVENTS) ->
+                    reversed(fitEntries(reversed(list), name, room));
             case ArrayNode list -> fitEntries(list, name, room);
             case TextNode text -> fitText(text, name, room);
             default -> value;
         };
+    }
+
+    private static boolean isTimeSeries(ArrayNode list, String name) {
+        return TIME_SERIES.contains(name)
+                || (name.equals("values") && (list.path(0).isNumber() || list.path(0).isNull()));
+    }
+
+    private static ArrayNode reversed(ArrayNode list) {
+        return list.arrayNode().addAll(list.valueStream().toList().reversed());
     }
 
     private ObjectNode fitFields(ObjectNode object, String name, int room) {
@@ -125,7 +155,8 @@ public final class AnswerLimit {
             }
             kept.add(entry);
         }
-        note("more entries of ", name, list.size() - kept.size());
+        String unit = name.equals(EVENTS) ? "earlier entries of " : "more entries of ";
+        note(unit, name, list.size() - kept.size());
         return kept;
     }
 

@@ -40,6 +40,36 @@ class AnswerLimitTest {
     }
 
     @Test
+    void aSpanKeepsItsLastEvents() {
+        ObjectNode span = JSON.objectNode();
+        ArrayNode events = span.putArray("events");
+        for (int i = 0; i < 1_000; i++) {
+            events.addObject().put("name", "event " + i);
+        }
+        AnswerLimit.apply(span, 2_000, "Narrow it.");
+
+        assertThat(span.path("events").findValuesAsText("name"))
+                .hasSizeBetween(10, 100)
+                .endsWith("event 998", "event 999");
+        assertThat(span.path("omitted").asText()).contains("earlier entries of events");
+    }
+
+    @Test
+    void aTimeSeriesIsLeftOutRatherThanCutOff() {
+        for (String name : List.of("counts", "values", "samples", "times")) {
+            ObjectNode group = JSON.objectNode().put("id", "a");
+            ArrayNode counts = group.putArray(name);
+            for (int i = 0; i < 1_000; i++) {
+                counts.add(i);
+            }
+            AnswerLimit.apply(group, 2_000, "Narrow it.");
+
+            assertThat(group.path(name)).isEmpty();
+            assertThat(group.path("omitted").asText()).contains("1000 entries (all) of " + name);
+        }
+    }
+
+    @Test
     @FullSuite
     void anyAnswerFitsAndIsUnchangedUnlessItSaysSo() {
         Random random = new Random(Seeds.ofRun());
