@@ -20,6 +20,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -150,8 +152,12 @@ class McpSeriesTest {
                 .put("query", query)
                 .put("end", Instant.ofEpochSecond(END).toString())
                 .put("short", String.valueOf(isShort));
-        byte[] request = message.toString().getBytes(StandardCharsets.UTF_8);
-        String body = client.post("/api/mcp", "application/json", request).body();
+        HttpRequest request =
+                client.request("/api/mcp")
+                        .header("Content-Type", "application/json")
+                        .POST(HttpRequest.BodyPublishers.ofString(message.toString()))
+                        .build();
+        String body = client.http().send(request, HttpResponse.BodyHandlers.ofString()).body();
         assertThat(body.getBytes(StandardCharsets.UTF_8).length).isLessThan(50_000);
         assertThat(body).doesNotContain("isError");
         return Golden.parse(Golden.parse(body).at("/result/content/0/text").asText());
