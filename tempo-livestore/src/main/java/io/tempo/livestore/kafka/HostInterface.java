@@ -49,12 +49,15 @@ record HostInterface(String name, int index, List<InetAddress> addresses, long d
                     .map(InetAddressPredicates::ofCidr)
                     .toList();
 
-    /** In the JDK's order; none if they cannot be listed. */
+    /** In the JDK's order, and then aliases such as eth0:1; none if they cannot be listed. */
     static List<HostInterface> all() {
         Map<String, Long> metrics = defaultRoutes(table("route"), table("ipv6_route"));
         List<HostInterface> all = new ArrayList<>();
         try {
-            for (NetworkInterface each : NetworkInterface.networkInterfaces().toList()) {
+            List<NetworkInterface> interfaces = NetworkInterface.networkInterfaces().toList();
+            Stream<NetworkInterface> aliases =
+                    interfaces.stream().flatMap(NetworkInterface::subInterfaces);
+            for (NetworkInterface each : Stream.concat(interfaces.stream(), aliases).toList()) {
                 if (each.isUp()) {
                     all.add(
                             new HostInterface(
@@ -121,6 +124,8 @@ record HostInterface(String name, int index, List<InetAddress> addresses, long d
 
     /** Whether it leads only to this machine's containers or virtual machines. */
     boolean isLocalBridge() {
-        return defaultRouteMetric == NO_DEFAULT_ROUTE && LOCAL_BRIDGE.matcher(name).matches();
+        String withoutAlias = name.replaceFirst(":.*", "");
+        return defaultRouteMetric == NO_DEFAULT_ROUTE
+                && LOCAL_BRIDGE.matcher(withoutAlias).matches();
     }
 }

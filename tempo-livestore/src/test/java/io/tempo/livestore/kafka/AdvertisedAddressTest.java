@@ -32,12 +32,17 @@ class AdvertisedAddressTest {
                 .isEqualTo("a.test:7");
     }
 
-    /** Checks each interface that this machine has for others to reach it by. */
+    /** Checks each interface and alias that this machine has for others to reach it by. */
     @Test
     void aListenerOnAllInterfacesAdvertisesThePreferredOneAndNotLoopback() throws IOException {
         String loopback =
                 NetworkInterface.getByInetAddress(InetAddress.getLoopbackAddress()).getName();
+        List<NetworkInterface> interfaces = new ArrayList<>();
         for (NetworkInterface each : NetworkInterface.networkInterfaces().toList()) {
+            interfaces.add(each);
+            interfaces.addAll(each.subInterfaces().toList());
+        }
+        for (NetworkInterface each : interfaces) {
             List<String> addresses =
                     each.inetAddresses()
                             .filter(a -> a instanceof Inet4Address)
@@ -63,6 +68,7 @@ class AdvertisedAddressTest {
                     docker0=172.17.0.1 ens6=10.0.0.5 *ens5=203.0.113.5       | 10.0.0.5
                     docker0=172.17.0.1 flannel.1=10.244.0.0 ens5=10.0.0.5    | 10.0.0.5
                     docker0=172.17.0.1 *ens5=2001:db8::5                     | 2001:db8:0:0:0:0:0:5
+                    docker0=172.17.0.1 *ens5=203.0.113.5 docker0:1=172.17.0.2 | 203.0.113.5
                     docker0=172.17.0.1 lo=127.0.0.1                          | 172.17.0.1
                     ens6=10.0.0.5 *ens5=203.0.113.5                          | 10.0.0.5
                     ens6=10.0.0.5 docker0=172.17.0.1 *ens5=10.1.0.5          | 10.0.0.5
