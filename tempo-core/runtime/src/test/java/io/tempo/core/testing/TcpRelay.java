@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** Relays connections to a port on loopback, and can make them go silent. Thread-safe. */
 public final class TcpRelay implements AutoCloseable {
@@ -15,6 +16,7 @@ public final class TcpRelay implements AutoCloseable {
     private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
     private final Set<Socket> silent = ConcurrentHashMap.newKeySet();
+    private final AtomicLong droppedBytes = new AtomicLong();
     private volatile boolean isCut;
 
     public TcpRelay(int targetPort) throws IOException {
@@ -28,6 +30,10 @@ public final class TcpRelay implements AutoCloseable {
     /** The number of connections that were accepted so far. */
     public int connections() {
         return sockets.size() / 2;
+    }
+
+    public long droppedBytes() {
+        return droppedBytes.get();
     }
 
     /** Drops all that the open connections send, as a firewall does that has lost its state. */
@@ -60,6 +66,8 @@ public final class TcpRelay implements AutoCloseable {
             for (int count; (count = from.getInputStream().read(buffer)) >= 0; ) {
                 if (passes(from)) {
                     to.getOutputStream().write(buffer, 0, count);
+                } else {
+                    droppedBytes.addAndGet(count);
                 }
             }
             if (passes(from)) {

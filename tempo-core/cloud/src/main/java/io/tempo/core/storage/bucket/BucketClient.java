@@ -79,6 +79,11 @@ final class BucketClient implements AutoCloseable {
         return name.substring(settings.prefix().length());
     }
 
+    /** Makes later requests use new connections, unless that was done within the last stall. */
+    void reconnect() {
+        probe.sendIfDue();
+    }
+
     /** Sends a request that changes nothing, and so may run twice at a time. */
     <T> T read(String verb, String key, Request<T> request) throws IOException {
         Optional<BucketException> refusal = outage.refusal();

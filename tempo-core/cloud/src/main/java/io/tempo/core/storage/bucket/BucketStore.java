@@ -1,6 +1,8 @@
 package io.tempo.core.storage.bucket;
 
+import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Lists;
+import com.google.common.collect.Multiset;
 
 import io.tempo.core.parquet.RangeReader;
 import io.tempo.core.storage.Concurrently;
@@ -41,6 +43,9 @@ public abstract class BucketStore implements ObjectStore {
     private static final Logger LOG = LoggerFactory.getLogger(BucketStore.class);
 
     private final AtomicBoolean hasRefusedBatch = new AtomicBoolean();
+
+    /** The keys of those that are running. */
+    private final Multiset<String> conditionalWrites = ConcurrentHashMultiset.create();
 
     private final Bucket bucket;
     private final BucketSettings settings;
@@ -179,6 +184,10 @@ public abstract class BucketStore implements ObjectStore {
 
     private String putIf(String key, byte[] content, String version) throws IOException {
         String mark = UUID.randomUUID().toString();
+        // A caller that repeats a running write, as a replica's log does, has waited for it in vain.
+        if (conditionalWrites.add(key, 1) > 0) {
+            client.reconnect();
+        }
         try {
             return client.send(
                     "conditionally write",
@@ -192,6 +201,8 @@ public abstract class BucketStore implements ObjectStore {
                 throw new PreconditionFailedException(key);
             }
             return written;
+        } finally {
+            conditionalWrites.remove(key);
         }
     }
 

@@ -10,20 +10,17 @@ import io.tempo.core.config.StorageConfig;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.proxy.ForwardProxy;
 import io.tempo.core.proxy.HttpProxies;
-import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.ForbiddenObjectException;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.ObjectOutput;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.lease.SharedState;
-import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.ObjectStoreContract;
 import io.tempo.core.testing.S3Faults;
 import io.tempo.core.testing.S3Faults.Fate;
 import io.tempo.core.testing.S3Faults.Refusal;
-import io.tempo.core.testing.TcpRelay;
 
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
@@ -39,7 +36,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -299,23 +295,12 @@ public abstract class BucketStoreContract extends ObjectStoreContract {
     @Test
     @FullSuite
     void aReadGetsANewConnectionIfAllPooledOnesAreDead() throws IOException {
-        store.put("t/x", bytes("content"));
-        try (TcpRelay relay = new TcpRelay(port());
-                ObjectStore relayed = open(relay.port(), Duration.ofMinutes(10), "")) {
-            List<String> keys = Collections.nCopies(16, "t/x");
-            Eventually.until(
-                    "the pool has several connections",
-                    () -> {
-                        Concurrently.forEach(keys, keys.size(), relayed::get);
-                        return relay.connections() >= 4;
-                    });
-            double stalledBefore = metrics.counter("tempodb_backend_hedged_roundtrips").count();
-            relay.forgetConnections();
+        DeadConnections.checkRead(port(), (port, silence) -> open(port, silence, ""));
+    }
 
-            assertThat(relayed.get("t/x")).isEqualTo(bytes("content"));
-            assertThat(metrics.counter("tempodb_backend_hedged_roundtrips").count())
-                    .isEqualTo(stalledBefore + 1);
-        }
+    @Test
+    void aConditionalWriteThatIsRepeatedWhileItRunsGetsANewConnection() throws IOException {
+        DeadConnections.checkRepeatedWrite(port(), (port, silence) -> open(port, silence, ""));
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.tempo.core.parquet.RangeReader;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.ObjectOutput;
+import io.tempo.core.storage.bucket.DeadConnections;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.S3Faults;
 import io.tempo.core.testing.S3Faults.Fate;
@@ -277,6 +278,21 @@ class S3FaultsTest {
         }
         assertThat(reads).hasValue(3);
         assertThat(metrics.counter("tempodb_backend_hedged_roundtrips").count()).isEqualTo(2);
+    }
+
+    @Test
+    @FullSuite
+    void aReadGetsANewConnectionIfAllPooledOnesAreDead() throws IOException {
+        DeadConnections.checkRead(server.port(), this::openAt);
+    }
+
+    @Test
+    void aConditionalWriteThatIsRepeatedWhileItRunsGetsANewConnection() throws IOException {
+        DeadConnections.checkRepeatedWrite(server.port(), this::openAt);
+    }
+
+    private S3ObjectStore openAt(int port, Duration silence) throws IOException {
+        return TestBucket.open(port, bucket, silence, metrics);
     }
 
     @Test
