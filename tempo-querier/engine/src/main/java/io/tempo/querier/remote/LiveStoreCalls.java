@@ -39,6 +39,8 @@ final class LiveStoreCalls implements AutoCloseable {
     /** A job on this many spans takes a fraction of a second. */
     private static final long MAX_REPEATED_SPANS = 100_000;
 
+    private static final long BRIEF_LAG_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final LiveStoreClient client;
     private final Job job;
     private final Scope.Partitions scope;
@@ -78,7 +80,7 @@ final class LiveStoreCalls implements AutoCloseable {
         do {
             callNext();
         } while (!client.config().partitionRing().minimizeRequests() && !candidates.isEmpty());
-        while (!waiting.isEmpty()) {
+        while (!waiting.isEmpty() || callAgainAfterBriefLag()) {
             Call call = ended.poll(CANCEL_CHECK_NANOS, TimeUnit.NANOSECONDS);
             if (control.isCancelled()) {
                 throw new CancellationException("the job was cancelled");
@@ -116,12 +118,29 @@ final class LiveStoreCalls implements AutoCloseable {
      * not repeated: the other live-store is then probably just working on it.
      */
     private void enqueueIfCaughtUp() {
-        if (!hasAskedAgain
-                && isOver(began, Duration.ofNanos(bestLag))
-                && best.work().spans() <= MAX_REPEATED_SPANS) {
+        if (isOver(began, Duration.ofNanos(bestLag)) && mayAskAgain()) {
             hasAskedAgain = true;
             candidates.add(bestMember);
         }
+    }
+
+    /**
+     * A live-store often learns of a record just before it has read it. The other zone hides that,
+     * unless it is lost. Returns whether a call was made.
+     */
+    private boolean callAgainAfterBriefLag() throws InterruptedException {
+        if (bestLag == 0 || bestLag > BRIEF_LAG_NANOS || !mayAskAgain()) {
+            return false;
+        }
+        Thread.sleep(Duration.ofNanos(bestLag));
+        hasAskedAgain = true;
+        candidates.add(bestMember);
+        callNext();
+        return !waiting.isEmpty();
+    }
+
+    private boolean mayAskAgain() {
+        return !hasAskedAgain && best.work().spans() <= MAX_REPEATED_SPANS;
     }
 
     private Duration timeout() {

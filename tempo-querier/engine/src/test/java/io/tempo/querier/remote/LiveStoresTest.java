@@ -206,6 +206,19 @@ final class LiveStoresTest extends LiveStoresFixture {
     }
 
     @Test
+    void theOnlyLiveStoreIsAskedAgainAfterABriefLag() throws Exception {
+        TestLiveStore a = full("a", "zone-a");
+        ownedBy(a);
+        querier(settings("zone-a", LONG, LONG));
+        // Also when the query-frontend repeats the job, which it does at once.
+        a.brieflyBehind.add(0, 2);
+
+        assertThat(kit.unreadable("{ }")).isEmpty();
+
+        assertThat(a.brieflyBehind).isEmpty();
+    }
+
+    @Test
     void aLargeJobIsNotRepeatedWhileTheOtherLiveStoreWorksOnIt() throws Exception {
         TestLiveStore a = store("a", "zone-a");
         TestLiveStore b = store("b", "zone-b");

@@ -1,5 +1,7 @@
 package io.tempo.querier.remote;
 
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 
@@ -35,8 +37,8 @@ final class TestLiveStore implements RecentPartitions, AutoCloseable {
     final AtomicInteger openViews = new AtomicInteger();
     volatile Duration lag = Duration.ZERO;
 
-    /** The next view of each of these partitions is a millisecond behind. */
-    final Set<Integer> brieflyBehind = ConcurrentHashMap.newKeySet();
+    /** For each entry, the next view of that partition is a millisecond behind. */
+    final Multiset<Integer> brieflyBehind = ConcurrentHashMultiset.create();
 
     /** Questions wait for this while they have their view open. */
     volatile CountDownLatch gate = new CountDownLatch(0);
