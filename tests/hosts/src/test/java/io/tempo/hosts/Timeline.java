@@ -2,19 +2,20 @@ package io.tempo.hosts;
 
 import static java.util.stream.Collectors.joining;
 
+import com.google.common.base.Ascii;
+
 import io.tempo.hosts.Operation.Outcome;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * The pushes or the queries that began in a period, one for each second. Its methods wait for them.
  */
 record Timeline(Instant start, List<Operation> operations) {
 
+    private static final int MAX_DETAILS = 12;
     private static final int MAX_DETAIL_CHARS = 300;
 
     static Timeline of(List<Operation> all, Instant start, Instant end) {
@@ -45,10 +46,14 @@ record Timeline(Instant start, List<Operation> operations) {
     /** A summary, and if anything was wrong, a character for each operation and some details. */
     @Override
     public String toString() {
-        Map<Outcome, String> details = new EnumMap<>(Outcome.class);
-        operations.stream()
-                .filter(one -> one.outcome() != Outcome.GOOD)
-                .forEach(one -> details.putIfAbsent(one.outcome(), one.result().join().detail()));
+        List<String> details =
+                operations.stream()
+                        .filter(one -> one.outcome() != Outcome.GOOD)
+                        .map(one -> one.outcome().symbol + ": " + one.result().join().detail())
+                        .map(detail -> Ascii.truncate(detail, MAX_DETAIL_CHARS, "…"))
+                        .distinct()
+                        .limit(MAX_DETAILS)
+                        .toList();
         if (details.isEmpty()) {
             return "normal";
         }
@@ -61,12 +66,7 @@ record Timeline(Instant start, List<Operation> operations) {
                                         operations.stream()
                                                 .map(one -> String.valueOf(one.outcome().symbol))
                                                 .collect(joining())));
-        details.forEach(
-                (outcome, detail) ->
-                        text.append("\n    ")
-                                .append(outcome.symbol)
-                                .append(": ")
-                                .append(detail, 0, Math.min(detail.length(), MAX_DETAIL_CHARS)));
+        details.forEach(detail -> text.append("\n    ").append(detail));
         return text.toString();
     }
 }

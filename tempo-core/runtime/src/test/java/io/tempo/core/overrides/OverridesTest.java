@@ -165,7 +165,7 @@ class OverridesTest {
                         F:3:17: overrides.a.ingestion.rate: unknown key; known here: \
                         rate_strategy, rate_limit_bytes, burst_size_bytes, max_traces_per_user, \
                         max_global_traces_per_user, tenant_shard_size, max_attribute_bytes, \
-                        artificial_delay, retry_info_enabled
+                        artificial_delay, creation_grace_period, retry_info_enabled
                         F:4:49: overrides.a.metrics_generator.span_name_sanitization: expected one \
                         of dry_run, enabled, found 'drop'
                         F:5:1: other: unknown key; known here: overrides\
