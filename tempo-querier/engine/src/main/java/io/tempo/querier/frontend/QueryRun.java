@@ -57,8 +57,9 @@ import java.util.stream.IntStream;
  * <p><b>A job runs again</b>, before new ones and under rules 2 and 3, when:
  *
  * <ul>
- *   <li>its querier was lost or found data unreadable: on another querier, up to {@link
- *       Plan#attempts} times in all;
+ *   <li>its querier found data unreadable: on another querier, up to {@link Plan#attempts} times
+ *       in all;
+ *   <li>its querier was lost: likewise, but only losses count, since the last one fails the query;
  *   <li>its querier returned it, or its result was larger than the room for it: any number of times;
  *   <li>it is too large for the partitions that share it: as several smaller jobs.
  * </ul>
@@ -235,6 +236,9 @@ final class QueryRun implements JobQueue.Source {
         private final OptionalLong affinity;
         private Runnable onCancel = () -> {};
 
+        /** How many of this job's attempts have lost their querier. */
+        private int losses;
+
         Attempt(Position position, PlannedJob job, int number, Set<JobQueue.Connection> tried) {
             this.position = position;
             this.job = job;
@@ -314,10 +318,10 @@ final class QueryRun implements JobQueue.Source {
         public void lost(String reason) {
             end(
                     () -> {
-                        if (number < plan.attempts()) {
+                        if (++losses < plan.attempts()) {
                             repeat(number + 1, "the querier was lost");
                         } else {
-                            endRun(new LostJobException(number, reason));
+                            endRun(new LostJobException(losses, reason));
                         }
                     });
         }
@@ -353,7 +357,9 @@ final class QueryRun implements JobQueue.Source {
             for (PlannedJob part : parts) {
                 following -= part.pieces();
                 Position ofPart = new Position(position.index(), following);
-                again.put(ofPart, new Attempt(ofPart, part, attempt, new HashSet<>(avoided)));
+                Attempt repeated = new Attempt(ofPart, part, attempt, new HashSet<>(avoided));
+                repeated.losses = losses;
+                again.put(ofPart, repeated);
             }
         }
 

@@ -260,6 +260,24 @@ final class JobQueueTest {
     }
 
     @Test
+    void aJobThatIsLostOnceAfterAnIncompleteResultRunsAgain() throws Exception {
+        kit = new FrontendKit();
+        Keeping querier = new Keeping();
+        JobQueue.Connection connection = kit.queue.connect(1, 1, 0, querier);
+        CompletableFuture<SearchAnswer> answer = search();
+        JobQueue.Assignment first = querier.jobs.take();
+        first.succeed(JobResult.empty(first.job(), first.control(), "its live-store is behind"));
+        JobQueue.Assignment second = querier.jobs.take();
+        connection.close();
+
+        second.lost("it went silent");
+
+        LocalWorkers staying = new LocalWorkers(kit.queue, TestQueriers.of(kit.store), 2, 2, 0);
+        assertThat(answer.get().traces()).hasSize(FrontendKit.TRACES);
+        staying.close();
+    }
+
+    @Test
     void aQuerierIsToldAtOnceThatNobodyWaits() throws Exception {
         kit = new FrontendKit();
         Keeping querier = new Keeping();
