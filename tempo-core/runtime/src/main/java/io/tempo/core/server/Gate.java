@@ -181,6 +181,9 @@ public final class Gate implements DecoratingHttpServiceFunction {
                     "token",
                     unauthenticated("this method requires the server's auth.internal_token"));
         }
+        if (access == Access.INTERNAL) {
+            Keepalive.enforce(connection);
+        }
         if (!needsToken(access)) {
             return enter(access, Optional.empty(), service, ctx, request);
         }

@@ -31,7 +31,11 @@ import java.util.function.Consumer;
  */
 public final class GrpcChannels implements AutoCloseable {
 
-    private static final Consumer<ChannelPipeline> KEEPALIVE = Keepalive::addTo;
+    private static final Consumer<ChannelPipeline> KEEPALIVE =
+            pipeline -> {
+                Keepalive.addTo(pipeline);
+                Keepalive.enforce(pipeline.channel());
+            };
 
     private static final Duration DEFAULT_CONNECT_TIMEOUT = Duration.ofSeconds(5);
 

@@ -1,10 +1,12 @@
 package io.tempo.core.server;
 
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.util.AttributeKey;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,7 +22,9 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>A ping is sent after an interval without a read, to prompt the other end. It is also sent
  * after an interval without a write: while a large message crosses a slow link, its sender's pings
- * wait behind it, so the receiver has to show by itself that it is alive.
+ * wait behind it, so the receiver has to show by itself that it is alive. Other
+ * gRPC clients do not, so only connections between components are closed. Theirs end when TCP gives
+ * up on the pings.
  */
 public final class Keepalive extends ChannelDuplexHandler {
 
@@ -31,6 +35,9 @@ public final class Keepalive extends ChannelDuplexHandler {
     /** Intervals are counted, not timed, so a pause of this process is not blamed on the other. */
     private static final int MAX_SILENT_INTERVALS = 5;
 
+    private static final AttributeKey<Boolean> ENFORCED =
+            AttributeKey.valueOf(Keepalive.class, "enforced");
+
     private boolean hasRead;
     private boolean hasWritten;
     private int silentIntervals;
@@ -38,9 +45,18 @@ public final class Keepalive extends ChannelDuplexHandler {
 
     private Keepalive() {}
 
-    /** Watches the connection of a client's or a server's pipeline. */
+    /** Pings the connection of a client's or a server's pipeline. */
     public static void addTo(ChannelPipeline pipeline) {
         pipeline.addFirst(new Keepalive());
+    }
+
+    /** The other end of a connection is a component, so silence closes it from now on. */
+    static void enforce(Channel connection) {
+        connection.attr(ENFORCED).set(true);
+    }
+
+    static boolean isEnforced(Channel connection) {
+        return connection.hasAttr(ENFORCED);
     }
 
     @Override
@@ -76,7 +92,7 @@ public final class Keepalive extends ChannelDuplexHandler {
         }
         boolean isSilent = !hasRead && ctx.channel().config().isAutoRead();
         silentIntervals = isSilent ? silentIntervals + 1 : 0;
-        if (silentIntervals >= MAX_SILENT_INTERVALS) {
+        if (silentIntervals >= MAX_SILENT_INTERVALS && isEnforced(ctx.channel())) {
             LOG.warn(
                     "closing the gRPC connection with {}, which has sent nothing for {} s; check"
                             + " that process and the network",

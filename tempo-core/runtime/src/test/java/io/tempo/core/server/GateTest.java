@@ -18,6 +18,7 @@ import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.channel.Channel;
 import io.tempo.core.auth.Authenticator;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.auth.TokenSecrets;
@@ -66,6 +67,7 @@ class GateTest {
     @AutoClose private Authenticator tokens;
     private Server server;
     private Gate gate;
+    private volatile Channel lastConnection;
 
     /** Starts on localhost; the secret of each token is its name. */
     private void start(String yaml) throws IOException {
@@ -111,8 +113,19 @@ class GateTest {
         for (Access access : Access.values()) {
             builder.service("/" + access, access.apply(ECHO));
         }
+        builder.childChannelPipelineCustomizer(pipeline -> lastConnection = pipeline.channel());
         server = builder.decorator(CrossOrigin.forQueries(config.queryFrontend().cors())).build();
         Servers.start(server);
+    }
+
+    @Test
+    void onlyACallOfAComponentEnforcesTheKeepalive() throws IOException {
+        start("");
+        BlockingWebClient client = BlockingWebClient.of("h2c://127.0.0.1:" + server.activeLocalPort());
+        client.get("/READ");
+        assertThat(Keepalive.isEnforced(lastConnection)).isFalse();
+        client.get("/INTERNAL");
+        assertThat(Keepalive.isEnforced(lastConnection)).isTrue();
     }
 
     @ParameterizedTest

@@ -60,6 +60,7 @@ final class KeepaliveTest {
 
     @Test
     void writesDoNotKeepASilentConnectionOpen() {
+        Keepalive.enforce(server);
         Runnable write = () -> server.writeOutbound(new DefaultHttp2PingFrame(1));
         pass(10, write);
         assertThat(server.isOpen()).isTrue();
@@ -67,14 +68,23 @@ final class KeepaliveTest {
         assertThat(server.isOpen()).isFalse();
     }
 
+    /** On a slow link, the pings wait behind a large response. */
+    @Test
+    void aClientThatIsNoComponentMayBeSilent() {
+        pass(600, () -> {});
+        assertThat(server.isOpen()).isTrue();
+    }
+
     @Test
     void aPeerThatSendsOnlyAcknowledgementsStaysConnected() {
+        Keepalive.enforce(server);
         pass(600, this::exchange);
         assertThat(server.isOpen()).isTrue();
     }
 
     @Test
     void pausesOfSevenSecondsAreToleratedWheneverTheyBegin() {
+        Keepalive.enforce(server);
         for (int between = 1; between <= 8; between++) {
             pass(between, this::exchange);
             pass(7, () -> {});
@@ -84,6 +94,7 @@ final class KeepaliveTest {
 
     @Test
     void aPauseOfThisProcessIsNotBlamedOnThePeer() {
+        Keepalive.enforce(server);
         server.advanceTimeBy(1, TimeUnit.HOURS);
         server.runScheduledPendingTasks();
         pass(4, () -> {});
@@ -104,6 +115,7 @@ final class KeepaliveTest {
 
     @Test
     void aConnectionThatThisProcessDoesNotReadStaysOpen() {
+        Keepalive.enforce(server);
         server.config().setAutoRead(false);
         pass(60, () -> {});
         assertThat(server.isOpen()).isTrue();
