@@ -6,6 +6,7 @@ import io.tempo.core.storage.bucket.BucketException.Kind;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.AbortedException;
+import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 import software.amazon.awssdk.core.exception.SdkException;
 
 import java.io.IOException;
@@ -37,7 +38,7 @@ final class S3Failures {
         if (e instanceof AwsServiceException refused) {
             return new BucketException(kind(refused), reason(refused), e);
         }
-        boolean broken = e.retryable();
+        boolean broken = e.retryable() || e instanceof ApiCallTimeoutException;
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof BucketException ofBody) {
                 return ofBody;
