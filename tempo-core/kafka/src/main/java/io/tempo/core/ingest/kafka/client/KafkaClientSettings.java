@@ -148,10 +148,10 @@ public final class KafkaClientSettings {
                 CommonClientConfigs.METADATA_RECOVERY_STRATEGY_CONFIG,
                 MetadataRecoveryStrategy.NONE.name);
         int millis = (int) atLeast(answerTime, 100);
-        // Leaves time to repeat the request on a new connection, or at another broker.
-        settings.put(
-                AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG,
-                Math.max(Math.min(millis, ADMIN_REQUEST_MILLIS), millis / 3));
+        // Leaves time to repeat the request on a new connection, or at another broker. The client
+        // also applies this limit to connecting and logging in.
+        long request = atLeast(kafka.dialTimeout(), Math.max(ADMIN_REQUEST_MILLIS, millis / 3));
+        settings.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, (int) Math.min(millis, request));
         settings.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, millis);
         return settings;
     }

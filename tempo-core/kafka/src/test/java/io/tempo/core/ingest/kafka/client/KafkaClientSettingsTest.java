@@ -64,6 +64,14 @@ class KafkaClientSettingsTest {
     }
 
     @Test
+    void adminClientsMayTakeTheDialTimeoutToConnect() {
+        IngestConfig.Kafka kafka =
+                ConfigLoader.fromYaml("ingest: {kafka: {dial_timeout: 12s}}").ingest().kafka();
+        assertThat(KafkaClientSettings.admin(kafka, Duration.ofSeconds(15)))
+                .containsEntry("request.timeout.ms", 12_000);
+    }
+
+    @Test
     void consumersNameTheProtocolThatTheirAssignorsNeed() {
         IngestConfig.Kafka kafka = ConfigLoader.fromYaml("").ingest().kafka();
         assertThat(KafkaClientSettings.reader(kafka, "group"))
