@@ -168,6 +168,21 @@ public final class KafkaBroker implements KafkaServer {
         return "127.0.0.1:" + tls.orElseThrow().port();
     }
 
+    /** Restarts it in order. Clients must then show this certificate instead of the former one. */
+    public void restartTrusting(Path clients) throws IOException {
+        stop();
+        Path file = directory.resolve("server.properties");
+        Properties server = new Properties();
+        try (var in = Files.newBufferedReader(file)) {
+            server.load(in);
+        }
+        server.put("listener.name.ssl.ssl.truststore.certificates", Files.readString(clients));
+        try (var out = Files.newBufferedWriter(file)) {
+            server.store(out, null);
+        }
+        start();
+    }
+
     @Override
     public void start() {
         if (process != null && process.isAlive()) {
