@@ -22,9 +22,9 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>A ping is sent after an interval without a read, to prompt the other end. It is also sent
  * after an interval without a write: while a large message crosses a slow link, its sender's pings
- * wait behind it, so the receiver has to show by itself that it is alive. Other
- * gRPC clients do not, so only connections between components are closed. Theirs end when TCP gives
- * up on the pings.
+ * wait behind it, so the receiver has to show by itself that it is alive. Other gRPC clients do
+ * not, so only connections between components are closed. Theirs end when TCP gives up on the
+ * pings.
  */
 public final class Keepalive extends ChannelDuplexHandler {
 

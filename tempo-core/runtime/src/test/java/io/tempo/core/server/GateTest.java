@@ -121,7 +121,8 @@ class GateTest {
     @Test
     void onlyACallOfAComponentEnforcesTheKeepalive() throws IOException {
         start("");
-        BlockingWebClient client = BlockingWebClient.of("h2c://127.0.0.1:" + server.activeLocalPort());
+        BlockingWebClient client =
+                BlockingWebClient.of("h2c://127.0.0.1:" + server.activeLocalPort());
         client.get("/READ");
         assertThat(Keepalive.isEnforced(lastConnection)).isFalse();
         client.get("/INTERNAL");

@@ -29,7 +29,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Running clients whose certificate is renewed, and a real broker that then refuses the old one. */
+/**
+ * Running clients whose certificate is renewed, and a real broker that then refuses the old one.
+ */
 @FullSuite
 final class KafkaCertificateRenewalTest {
 
@@ -49,11 +51,9 @@ final class KafkaCertificateRenewalTest {
                     tls_ca_path: %s
                     tls_cert_path: %s
                     tls_key_path: %s
-                """;
-        return ConfigLoader.fromYaml(
-                        yaml.formatted(broker.tlsAddress(), authority, certificate, key))
-                .ingest()
-                .kafka();
+                """
+                        .formatted(broker.tlsAddress(), authority, certificate, key);
+        return ConfigLoader.fromYaml(yaml).ingest().kafka();
     }
 
     private static Admin admin(IngestConfig.Kafka kafka) {
