@@ -37,6 +37,8 @@ final class ErrorClaims {
 
     /** Why an error belongs to an incident, the weakest reason first. */
     enum Claim {
+        /** It is unusual and in none of the incident's anomalies, but goes with their errors. */
+        RELATED,
         /** The incident has an increase in failures that its other errors do not explain. */
         UNEXPLAINED,
         /** It is unusual, and has the text of an error with an anomaly. */
@@ -85,6 +87,8 @@ final class ErrorClaims {
                 .filter(sum -> sum.scope() == Anomaly.Scope.POOL)
                 .forEach(pool -> addVariants(claims, pool));
         sums.forEach(sum -> addUnexplained(claims, sum));
+        sums.forEach(sum -> addOtherOperations(claims, sum));
+        named.forEach((error, anomaly) -> addBrokenCalls(claims, error, anomaly));
         return claims;
     }
 
@@ -157,6 +161,58 @@ final class ErrorClaims {
                         .filter(error -> !onlyUnusual || !rates.isUsual(error.id(), sum))
                         .forEach(error -> add(claims, error, Claim.UNEXPLAINED));
             }
+        }
+    }
+
+    /**
+     * Adds the unusual errors of operations that share several of a sum's messages. A fault with
+     * many messages may stand out in only some of its routes.
+     */
+    private void addOtherOperations(Map<String, Claim> claims, Anomaly sum) {
+        List<CountedError> errors = errorsIn(sum.subject().service());
+        Set<String> messages =
+                errors.stream()
+                        .filter(error -> claims.containsKey(error.id()))
+                        .map(CountedError::message)
+                        .collect(Collectors.toSet());
+        if (messages.size() < ErrorPools.LEAST_ERRORS) {
+            return;
+        }
+        List<CountedError> unusual =
+                errors.stream()
+                        .filter(error -> !claims.containsKey(error.id()))
+                        .filter(error -> !rates.isUsual(error.id(), sum))
+                        .toList();
+        Multiset<ErrorKey> shared = HashMultiset.create();
+        unusual.stream()
+                .filter(error -> messages.contains(error.message()))
+                .forEach(error -> shared.add(error.key().withOtherMessages()));
+        for (CountedError error : unusual) {
+            if (shared.count(error.key().withOtherMessages()) >= ErrorPools.LEAST_ERRORS) {
+                add(claims, error, Claim.RELATED);
+            }
+        }
+    }
+
+    /**
+     * Adds the rarer unusual errors in calls of a dependency that refuses connections. The calls
+     * that are under way when it stops or starts fail with other messages.
+     */
+    private void addBrokenCalls(Map<String, Claim> claims, CountedError known, Anomaly refusal) {
+        String dependency = refusal.subject().peer();
+        if (dependency.isEmpty() || !IncidentText.isRefusal(known)) {
+            return;
+        }
+        for (Anomaly anomaly : incident.fault().anomalies()) {
+            if (anomaly.kind() != incident.kind()) {
+                continue;
+            }
+            errorsIn(anomaly.subject().service()).stream()
+                    .filter(error -> !claims.containsKey(error.id()))
+                    .filter(error -> error.key().peer().equals(dependency))
+                    .filter(error -> error.requests() < known.requests())
+                    .filter(error -> !rates.isUsual(error.id(), anomaly))
+                    .forEach(error -> add(claims, error, Claim.RELATED));
         }
     }
 

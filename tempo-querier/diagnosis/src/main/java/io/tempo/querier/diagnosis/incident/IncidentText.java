@@ -96,9 +96,16 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
     }
 
     static boolean isTimeout(CountedError error) {
-        String text =
-                error.key().exceptionType() + " " + error.key().code() + " " + error.message();
-        return error.hasWaited() || TIMEOUT.matcher(text).find();
+        return error.hasWaited() || TIMEOUT.matcher(textOf(error)).find();
+    }
+
+    /** Returns whether an error says that a connection was refused. */
+    static boolean isRefusal(CountedError error) {
+        return REFUSED.matcher(textOf(error)).find();
+    }
+
+    private static String textOf(CountedError error) {
+        return error.key().exceptionType() + " " + error.key().code() + " " + error.message();
     }
 
     private static String textOf(ErrorReport.Group group) {

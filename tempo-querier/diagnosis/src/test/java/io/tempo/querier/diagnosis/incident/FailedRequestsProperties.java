@@ -105,6 +105,23 @@ class FailedRequestsProperties {
     }
 
     @Example
+    void aFaultWithManyMessagesCountsInRoutesWhereItDoesNotStandOut() throws Exception {
+        IntFunction<String> price = _ -> "no price for " + word(random.nextInt(150));
+        Planted load = new Planted(720, 1020, 0.6, second -> in("load", price.apply(second)));
+        Planted save = new Planted(750, 990, 0.15, second -> in("save", price.apply(second)));
+        // These errors hide the fault in one route, and in the whole service.
+        Planted usual = new Planted(0, 1200, 0.3, _ -> in("save", "deadlock detected"));
+        Planted other = new Planted(800, 805, 1, second -> in("list", "no " + word(second)));
+        traffic.add(1200, 0.5, load, new Planted(0, 1200, 1, _ -> in("load", "")))
+                .add(1200, 2, save, usual, new Planted(0, 1200, 1, _ -> in("save", "")))
+                .add(1200, 0.6, other, new Planted(0, 1200, 1, _ -> in("list", "")));
+
+        assertThat(traffic.incidents(""))
+                .extracting(incident -> incident.impact().requests())
+                .containsExactly(load.failed() + save.failed());
+    }
+
+    @Example
     void aFaultWhoseMessageKeepsChangingIsOneIncident() throws Exception {
         Planted batches =
                 new Planted(720, 1320, 0.5, second -> request("no batch " + word(second / 50)));
@@ -132,6 +149,26 @@ class FailedRequestsProperties {
 
         assertCounts(traffic.add(1200, 2, outage, rare).incidents(""), outage);
         assertThat(rare.failed()).isPositive();
+    }
+
+    @Example
+    void aDatabaseThatIsDownCountsTheCallsThatItBrokeOff() throws Exception {
+        Planted stops = new Planted(720, 721, 1, _ -> query("shop", "terminating connection"));
+        Planted down = new Planted(721, 1020, 0.9, _ -> query("shop", "connection refused"));
+        Planted usual = new Planted(0, 1200, 0.05, _ -> query("shop", "deadlock detected"));
+        Planted elsewhere = new Planted(900, 901, 1, _ -> query("audit", "table is locked"));
+
+        assertThat(traffic.add(1200, 2, stops, elsewhere, down, usual).incidents(""))
+                .extracting(incident -> incident.impact().requests())
+                .containsExactly(stops.failed() + down.failed());
+    }
+
+    @Example
+    void aDatabaseThatRespondsDoesNotCountItsOtherErrors() throws Exception {
+        Planted rare = new Planted(800, 801, 1, _ -> query("shop", "duplicate key"));
+        Planted broken = new Planted(720, 1020, 0.9, _ -> query("shop", "no such column"));
+
+        assertCounts(traffic.add(1200, 2, rare, broken).incidents(""), broken);
     }
 
     @Example
@@ -230,6 +267,15 @@ class FailedRequestsProperties {
                         locked.failed() + " requests failed in serve",
                         "its requests count in another incident of this time");
         assertThat(traffic.critical()).hasSize(3);
+    }
+
+    private static Call in(String route, String message) {
+        return request(server("cart", 5).named(route).failing(message));
+    }
+
+    private static Call query(String database, String message) {
+        Call call = client("cart", 1).with("db.system", "mysql").with("db.namespace", database);
+        return request(server("cart", 5, call.failing(message)).failing("500"));
     }
 
     private static Call rendering(String message) {
