@@ -16,9 +16,13 @@ import io.tempo.querier.frontend.context.Caller;
 import java.time.Clock;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /** The MCP tools that run TraceQL metrics queries. */
 final class McpMetrics {
+
+    /** The step of the default range. A longer one is extended to a multiple of it. */
+    private static final long END_GRAIN_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private final MetricsApi api;
     private final TextApi text;
@@ -66,14 +70,17 @@ final class McpMetrics {
                         .with("q", query)
                         .with("start", range.start())
                         .with("end", range.end());
-        MetricsParameters asked = api.parse(parameters, instant, caller);
+        MetricsParameters overall = api.parse(parameters, true, caller);
         ObjectNode response;
         if (instant) {
-            response = ask(asked, caller);
-        } else if (form == McpForm.SHORT) {
-            response = inSteps(McpForm.STEPS, asked, caller);
+            response = ask(overall, caller);
         } else {
-            response = inFinestSteps(asked, caller);
+            MetricsParameters asked =
+                    extended(api.parse(parameters, false, caller), overall.axis().endNanos());
+            response =
+                    form == McpForm.SHORT
+                            ? inSteps(McpForm.STEPS, asked, caller)
+                            : inFinestSteps(asked, caller);
         }
         response = form.apply(response);
         ShortSeries.keepLargest(response, form.maxBytes());
@@ -88,11 +95,29 @@ final class McpMetrics {
         return JsonTrees.of(api.whole(query, caller).message());
     }
 
-    /** Returns the HTTP API's response if it fits, and otherwise one with longer steps. */
+    /**
+     * Adds the unfinished step that the HTTP API leaves out. In a range of a week, that would hide
+     * up to 40 minutes of an ongoing outage.
+     */
+    private static MetricsParameters extended(MetricsParameters query, long endNanos) {
+        TimeAxis axis = query.axis();
+        long end = endNanos - endNanos % END_GRAIN_NANOS;
+        return end <= axis.endNanos()
+                ? query
+                : withAxis(query, new TimeAxis(axis.startNanos(), end, axis.stepNanos()));
+    }
+
+    private static MetricsParameters withAxis(MetricsParameters query, TimeAxis axis) {
+        return new MetricsParameters(
+                query.query(), axis, false, false, query.maxExemplars(), query.maxSeries());
+    }
+
+    /** Returns the response in the query's own steps if it fits, and otherwise in longer ones. */
     private ObjectNode inFinestSteps(MetricsParameters query, Caller caller)
             throws InterruptedException {
         int maxBytes = McpForm.FULL.maxBytes();
         ObjectNode response = ask(query, caller);
+        noteLastStep(response, query.axis());
         ShortSeries.thinExemplars(response, maxBytes);
         int steps = ShortSeries.fittingSteps(response, query.axis().intervals(), maxBytes);
         if (steps >= query.axis().intervals() || query.axis().intervals() <= McpForm.STEPS) {
@@ -117,25 +142,20 @@ final class McpMetrics {
         long step = Math.max(1, Math.ceilDiv(fine.intervals() - 2, steps)) * fine.stepNanos();
         long start = fine.startNanos() - fine.startNanos() % step;
         TimeAxis axis = new TimeAxis(start, fine.endNanos(), step);
-        ObjectNode response =
-                ask(
-                        new MetricsParameters(
-                                query.query(),
-                                axis,
-                                false,
-                                false,
-                                query.maxExemplars(),
-                                query.maxSeries()),
-                        caller);
+        ObjectNode response = ask(withAxis(query, axis), caller);
         response.put("step", GoDuration.format(step));
+        noteLastStep(response, axis);
+        return response;
+    }
+
+    private static void noteLastStep(ObjectNode response, TimeAxis axis) {
         long last = axis.endNanos() - axis.edgeNanos(axis.intervals() - 2);
-        if (last < step) {
+        if (last < axis.stepNanos()) {
             response.put(
                     "lastStep",
                     "only "
                             + GoDuration.format(last)
                             + " long, so its counts and sums are lower; rates are comparable");
         }
-        return response;
     }
 }

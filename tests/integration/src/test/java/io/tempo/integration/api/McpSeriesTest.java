@@ -124,6 +124,22 @@ class McpSeriesTest {
     }
 
     @Test
+    void aWeekIncludesItsUnfinishedLastStep() throws Exception {
+        for (String by : List.of("", " by (resource.service.name)")) {
+            ObjectNode arguments = JsonNodeFactory.instance.objectNode();
+            arguments.put("query", "{ } | count_over_time()" + by).put("since", "7d");
+            JsonNode response = call("traceql-metrics-range", arguments);
+
+            assertThat(
+                            response.findValues("samples").stream()
+                                    .flatMap(JsonNode::valueStream)
+                                    .mapToLong(sample -> sample.path("value").asLong())
+                                    .sum())
+                    .isEqualTo(SERVICES * HOUR / 15);
+        }
+    }
+
+    @Test
     void ofTooManySeriesTheLargestStay() throws Exception {
         String query = "{ } | max_over_time(duration) by (span.user)";
         for (boolean isShort : List.of(false, true)) {
@@ -144,14 +160,18 @@ class McpSeriesTest {
     }
 
     private static JsonNode call(String tool, String query, boolean isShort) throws Exception {
-        ObjectNode message = JsonNodeFactory.instance.objectNode();
-        message.put("jsonrpc", "2.0").put("id", 1).put("method", "tools/call");
-        message.putObject("params")
-                .put("name", tool)
-                .putObject("arguments")
+        ObjectNode arguments = JsonNodeFactory.instance.objectNode();
+        arguments
                 .put("query", query)
                 .put("end", Instant.ofEpochSecond(END).toString())
                 .put("short", String.valueOf(isShort));
+        return call(tool, arguments);
+    }
+
+    private static JsonNode call(String tool, ObjectNode arguments) throws Exception {
+        ObjectNode message = JsonNodeFactory.instance.objectNode();
+        message.put("jsonrpc", "2.0").put("id", 1).put("method", "tools/call");
+        message.putObject("params").put("name", tool).set("arguments", arguments);
         HttpRequest request =
                 client.request("/api/mcp")
                         .header("Content-Type", "application/json")
