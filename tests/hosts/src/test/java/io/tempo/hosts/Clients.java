@@ -26,14 +26,15 @@ final class Clients {
         // The API leaves out leading zeros.
         String id = "7" + UUID.randomUUID().toString().replace("-", "").substring(1);
         long millis = Instant.now().toEpochMilli();
-        String request = 
-"""
-            {"resourceSpans": [{
-              "resource": {"attributes": [{"key": "service.name", "value": {"stringValue": "shop"}}]},
-              "scopeSpans": [{"spans": [{"traceId": "%s", "spanId": "00000000000000a1",
-                "name": "checkout", "kind": 2,
-                "startTimeUnixNano": "%d000000", "endTimeUnixNano": "%d000000"}]}]}]}
-            """.formatted(id, millis - 5, millis);
+        String request =
+                """
+                {"resourceSpans": [{
+                  "resource": {"attributes": [{"key": "service.name", "value": {"stringValue": "shop"}}]},
+                  "scopeSpans": [{"spans": [{"traceId": "%s", "spanId": "00000000000000a1",
+                    "name": "checkout", "kind": 2,
+                    "startTimeUnixNano": "%d000000", "endTimeUnixNano": "%d000000"}]}]}]}
+                """
+                        .formatted(id, millis - 5, millis);
         Eventually.passes(
                 server + " accepts a trace",
                 () ->

@@ -51,8 +51,7 @@ final class Cluster implements AutoCloseable {
         for (String zone : List.of("a", "b")) {
             for (String target : TARGETS) {
                 String name = "%s-zone-%s-0".formatted(target, zone);
-                String yaml =
-                        ConfigFile.of("distributed.yaml", settingsOf(name), tls.yaml());
+                String yaml = ConfigFile.of("distributed.yaml", settingsOf(name), tls.yaml());
                 Container container = TempoImage.container(network, target, yaml);
                 start(name, tls.mountIn(container).environment(addresses).alias(target));
             }
@@ -63,15 +62,16 @@ final class Cluster implements AutoCloseable {
 
     /** The live-stores' settings are the chart's, which also advertises them by name. */
     private static String settingsOf(String name) {
- return """
-            ingest: {kafka: {auto_create_topic_default_partitions: 3}}
-            block_builder: {consume_cycle_duration: 30s}
-            live_store:
-              readiness_target_lag: 10s
-              remove_owner_on_shutdown: false
-              session_timeout: 5m
-              ring: {instance_addr: %s}
-            """.formatted(name);
+        return """
+        ingest: {kafka: {auto_create_topic_default_partitions: 3}}
+        block_builder: {consume_cycle_duration: 30s}
+        live_store:
+          readiness_target_lag: 10s
+          remove_owner_on_shutdown: false
+          session_timeout: 5m
+          ring: {instance_addr: %s}
+        """
+                .formatted(name);
     }
 
     /** Starts three replicas of monolithic mode, whose log is in the bucket. */

@@ -25,24 +25,25 @@ final class InterfaceAddressTest {
     void everyListenerStartsOnTheAddressOfANetworkInterface(@TempDir Path folder) throws Exception {
         InetAddress address = interfaceAddress();
         String host = NetUtil.toAddressString(address);
-        String yaml = 
-"""
-            server: {http_listen_address: "%1$s", http_listen_port: 0,
-              grpc_listen_address: "%1$s", grpc_listen_port: 0}
-            internal_server: {enable: true, http_listen_address: "%1$s", http_listen_port: 0}
-            distributor:
-              receivers:
-                otlp: {protocols: {grpc: {endpoint: "%2$s"}, http: {endpoint: "%2$s"}}}
-                zipkin: {endpoint: "%2$s"}
-                jaeger:
-                  protocols:
-                    grpc: {endpoint: "%2$s"}
-                    thrift_http: {endpoint: "%2$s"}
-                    thrift_compact: {endpoint: "%2$s"}
-                    thrift_binary: {endpoint: "%2$s"}
-            live_store: {wal: {path: "%3$s/live"}}
-            storage: {trace: {backend: local, local: {path: "%3$s/blocks"}}}
-            """.formatted(host, NetUtil.toSocketAddressString(host, 0), folder);
+        String yaml =
+                """
+                server: {http_listen_address: "%1$s", http_listen_port: 0,
+                  grpc_listen_address: "%1$s", grpc_listen_port: 0}
+                internal_server: {enable: true, http_listen_address: "%1$s", http_listen_port: 0}
+                distributor:
+                  receivers:
+                    otlp: {protocols: {grpc: {endpoint: "%2$s"}, http: {endpoint: "%2$s"}}}
+                    zipkin: {endpoint: "%2$s"}
+                    jaeger:
+                      protocols:
+                        grpc: {endpoint: "%2$s"}
+                        thrift_http: {endpoint: "%2$s"}
+                        thrift_compact: {endpoint: "%2$s"}
+                        thrift_binary: {endpoint: "%2$s"}
+                live_store: {wal: {path: "%3$s/live"}}
+                storage: {trace: {backend: local, local: {path: "%3$s/blocks"}}}
+                """
+                        .formatted(host, NetUtil.toSocketAddressString(host, 0), folder);
         try (TempoProcess tempo = TempoProcess.start(ConfigLoader.loadYaml("test.yaml", yaml))) {
             List<InetSocketAddress> bound =
                     tempo.servers().stream()

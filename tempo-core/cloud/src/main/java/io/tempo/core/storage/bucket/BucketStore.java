@@ -184,7 +184,8 @@ public abstract class BucketStore implements ObjectStore {
 
     private String putIf(String key, byte[] content, String version) throws IOException {
         String mark = UUID.randomUUID().toString();
-        // A caller that repeats a running write, as a replica's log does, has waited for it in vain.
+        // A caller that repeats a running write, as a replica's log does, has waited for it in
+        // vain.
         if (conditionalWrites.add(key, 1) > 0) {
             client.reconnect();
         }

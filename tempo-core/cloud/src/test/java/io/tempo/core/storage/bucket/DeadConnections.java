@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.concurrent.FutureTask;
 
 /**
- * Checks a store all of whose pooled connections have gone silent. They never time out, so a request
- * succeeds only on a new one.
+ * Checks a store all of whose pooled connections have gone silent. They never time out, so a
+ * request succeeds only on a new one.
  */
 public final class DeadConnections {
 
