@@ -297,15 +297,16 @@ class ArchitectureTest {
 
         String known =
                 """
-                AzureConnection BackendWorker BucketOutput Concurrently ConfigurationCheck
+                AzureConnection BackendWorker BucketOutput BucketProbe CatalogCache ClockSteps
+                Concurrently ConfigurationCheck
                 CredentialSource DemoTraffic DistributorGroup Fetcher FileConversion Forwarder
                 Forwarders FrontendPullers GrpcReceiver HedgedReads HostLookup IncidentAlerts IndexReads
                 IngestThreads JobPuller JwtVerifier KafkaBacklog KafkaConnection KafkaLiveStore
                 KafkaReceiver Launcher LiveStoreServer LoadGenerator LocalWorkers LogPacing
                 MetricsGenerator OtlpExporter PartitionOwners PeerLink PeerParts PeerServer
-                PeriodicTask PieceWriter PushBatches QueryApi QueueSender RedactionApi ScrapePage
+                PeriodicTask PieceWriter PushBatches QueryApi QueueSender RedactionApi RenewingClient ScrapePage
                 Server ServerTraces SpanLogThread SpanTap TaskQueue TemporaryFolder TraceRouter
-                UdpReceiver
+                UdpReceiver WatchedReads
                 """;
         assertThat(starters).containsExactlyInAnyOrder(known.strip().split("\\s+"));
     }

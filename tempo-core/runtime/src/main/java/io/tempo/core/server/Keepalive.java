@@ -61,11 +61,11 @@ public final class Keepalive extends ChannelDuplexHandler {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        long nanos = INTERVAL.toNanos();
-        timer =
-                ctx.executor()
-                        .scheduleWithFixedDelay(
-                                () -> check(ctx), nanos, nanos, TimeUnit.NANOSECONDS);
+        scheduleCheck(ctx);
+    }
+
+    private void scheduleCheck(ChannelHandlerContext ctx) {
+        timer = ctx.executor().schedule(() -> check(ctx), INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     @Override
@@ -86,6 +86,7 @@ public final class Keepalive extends ChannelDuplexHandler {
     }
 
     private void check(ChannelHandlerContext ctx) {
+        scheduleCheck(ctx); // First, so that an exception does not end the checks.
         ChannelHandlerContext http2 = ctx.pipeline().context(Http2ConnectionHandler.class);
         if (http2 == null || !ctx.channel().isActive()) {
             return; // Handshakes and HTTP/1 have their own timeouts.
