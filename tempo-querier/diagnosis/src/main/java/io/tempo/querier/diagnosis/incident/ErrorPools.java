@@ -90,10 +90,7 @@ final class ErrorPools {
     }
 
     private void addPools(SeriesKey subject, List<Anomaly> singles) {
-        List<SeriesKey> keys =
-                series.keysOf(
-                        subject.service(),
-                        key -> key.kind().isError() && subjectOf(key).equals(subject));
+        List<SeriesKey> keys = failingErrorsOf(subject);
         RangeSet<Integer> times = TreeRangeSet.create();
         singles.stream()
                 .filter(Anomaly::isHarmful)
@@ -113,6 +110,20 @@ final class ErrorPools {
             }
         }
         series.forgetRoutes();
+    }
+
+    /** Errors that never fail a request, such as refusals, make incidents of their own. */
+    private List<SeriesKey> failingErrorsOf(SeriesKey subject) {
+        List<SeriesKey> keys =
+                series.keysOf(
+                        subject.service(),
+                        key -> key.kind().isError() && subjectOf(key).equals(subject));
+        Set<String> failing =
+                keys.stream()
+                        .filter(key -> key.kind() == SeriesKey.Kind.FAILURES)
+                        .map(SeriesKey::error)
+                        .collect(Collectors.toSet());
+        return keys.stream().filter(key -> failing.contains(key.error())).toList();
     }
 
     /** Searches the sum of the errors that do not stand out between two steps. */
