@@ -11,6 +11,7 @@ import io.tempo.app.terminal.TimeOptions;
 import io.tempo.app.terminal.TimeRange;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -28,10 +29,14 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import java.util.zip.GZIPOutputStream;
 
 /** {@code tempo export}. */
 @Command(
@@ -39,7 +44,7 @@ import java.util.stream.Collectors;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Writes the traces that match a TraceQL query to a file that other programs read.",
+            "Writes the traces that match a TraceQL query, or have the given IDs, to a file.",
             "They come from a running server or, if --config.file or a --storage option is given,"
                     + " from the blocks of object storage."
         })
@@ -50,11 +55,12 @@ public final class ExportCommand implements Callable<Integer> {
     @Spec private CommandSpec spec;
 
     @Parameters(
-            arity = "0..1",
-            defaultValue = "{ }",
-            paramLabel = "QUERY",
-            description = "TraceQL, such as '{ status = error }' (default: all traces)")
-    private String query;
+            paramLabel = "QUERY | ID",
+            description = {
+                "TraceQL, such as '{ status = error }' (default: all traces)",
+                "or trace IDs, which are looked up in all stored time"
+            })
+    private List<String> selection = new ArrayList<>();
 
     @Option(
             names = "--format",
@@ -69,25 +75,24 @@ public final class ExportCommand implements Callable<Integer> {
     @Option(
             names = {"-o", "--output"},
             paramLabel = "FILE",
-            description = "where to write; parquet needs a file (default: standard output)")
+            description = {
+                "where to write; parquet needs a file (default: standard output)",
+                "a FILE that ends in .gz is compressed with gzip"
+            })
     private Path file;
 
     @Mixin private TimeOptions times;
     @Mixin private ConnectionOptions connection;
     @Mixin private StorageOptions storage;
 
-    /** Whether blocks were left out; scripts learn of it by the exit code. */
+    /** Whether blocks or traces were left out; scripts learn of it by the exit code. */
     private volatile boolean isIncomplete;
 
     @Override
     public Integer call() throws CommandFailedException {
         boolean parquet =
                 switch (format) {
-                    case null ->
-                            file != null
-                                    && file.toString()
-                                            .toLowerCase(Locale.ROOT)
-                                            .endsWith(".parquet");
+                    case null -> fileEndsWith(".parquet") || fileEndsWith(".parquet.gz");
                     case "otlp-json" -> false;
                     case "parquet" -> true;
                     default ->
@@ -98,17 +103,27 @@ public final class ExportCommand implements Callable<Integer> {
         if (parquet && file == null) {
             throw wrong("--format parquet needs a file: add --output spans.parquet");
         }
+        Set<TraceId> ids = ids();
+        String query = selection.isEmpty() ? "{ }" : selection.getFirst();
         TimeRange range = times.range();
         try {
             if (storage.isGiven()) {
                 try (Storage opened = storage.open()) {
+                    TenantId tenant = tenant(opened);
                     write(
-                            new StoredTraces(opened, tenant(opened), query, range, this::skip),
+                            ids.isEmpty()
+                                    ? new StoredTraces(opened, tenant, query, range, this::skip)
+                                    : new StoredTraces(opened, tenant, ids, this::skip),
                             parquet);
                 }
             } else {
                 try (TempoApi api = connection.open()) {
-                    write(new ServerTraces(api, query, range, this::warn), parquet);
+                    List<String> hex = ids.stream().map(TraceId::toHex).toList();
+                    write(
+                            ids.isEmpty()
+                                    ? new ServerTraces(api, query, range, this::warn)
+                                    : new ServerTracesById(api, hex, this::warn),
+                            parquet);
                 }
             }
         } catch (IOException e) {
@@ -118,6 +133,25 @@ public final class ExportCommand implements Callable<Integer> {
             throw new CommandFailedException(Cells.clean(FileFailure.describe(e)), e);
         }
         return isIncomplete ? 1 : 0;
+    }
+
+    private boolean fileEndsWith(String suffix) {
+        return file != null && file.toString().toLowerCase(Locale.ROOT).endsWith(suffix);
+    }
+
+    /** The trace IDs among the arguments; none if there is a query. */
+    private Set<TraceId> ids() {
+        Set<TraceId> ids = new LinkedHashSet<>();
+        for (String argument : selection) {
+            if (argument.matches("\\p{XDigit}{1,32}")) {
+                ids.add(TraceId.fromHex(argument));
+            } else if (selection.size() > 1 || argument.matches("[\\w-]+")) {
+                throw wrong(
+                        "expected one TraceQL query, or trace IDs of up to 32 hex digits: got "
+                                + Cells.clean(argument));
+            }
+        }
+        return ids;
     }
 
     /** The tenant that was named, or the only one. */
@@ -158,9 +192,17 @@ public final class ExportCommand implements Callable<Integer> {
         Path unfinished = target.resolveSibling(target.getFileName() + ".part");
         try {
             CountedOutput output;
-            try (OutputStream out =
-                    new BufferedOutputStream(Files.newOutputStream(unfinished), BUFFER_BYTES)) {
+            try (OutputStream plain = Files.newOutputStream(unfinished);
+                    OutputStream out =
+                            new BufferedOutputStream(
+                                    fileEndsWith(".gz")
+                                            ? new GZIPOutputStream(plain, BUFFER_BYTES)
+                                            : plain,
+                                    BUFFER_BYTES)) {
                 output = write(source, out, parquet);
+            }
+            if (output.traces() == 0 && !output.missing().isEmpty()) {
+                return; // The file may be the last copy of traces that have expired.
             }
             String replaced = Files.exists(target) ? ", which was replaced" : "";
             Files.move(unfinished, target, StandardCopyOption.REPLACE_EXISTING);
@@ -178,12 +220,14 @@ public final class ExportCommand implements Callable<Integer> {
         }
     }
 
-    private static CountedOutput write(ExportSource source, OutputStream out, boolean parquet)
+    private CountedOutput write(ExportSource source, OutputStream out, boolean parquet)
             throws IOException, CommandFailedException {
         try (CountedOutput output =
-                new CountedOutput(parquet ? new SpanTableFile(out) : new OtlpJsonLines(out))) {
+                new CountedOutput(
+                        parquet ? new SpanTableFile(out) : new OtlpJsonLines(out), ids())) {
             source.read(output);
             output.finish();
+            output.missing().forEach(id -> skip("there is no trace " + id.toHex()));
             return output;
         }
     }

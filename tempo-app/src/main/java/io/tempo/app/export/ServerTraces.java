@@ -1,30 +1,17 @@
 package io.tempo.app.export;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.google.protobuf.InvalidProtocolBufferException;
 
 import io.tempo.app.client.ApiRequest;
 import io.tempo.app.client.TempoApi;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.TimeRange;
-import io.tempo.core.columns.SpanColumns;
-import io.tempo.core.columns.TraceLayout;
-import io.tempo.core.otlp.OtlpColumnAppender;
-import io.tempo.core.tempopb.PartialStatus;
-import io.tempo.core.tempopb.TraceByIDResponse;
 
 import java.io.IOException;
-import java.io.InterruptedIOException;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.function.Consumer;
 
 /**
@@ -34,9 +21,6 @@ import java.util.function.Consumer;
 final class ServerTraces implements ExportSource {
 
     private static final int PAGE = 1000;
-
-    /** Traces that are fetched concurrently. */
-    private static final int REQUESTS = 4;
 
     private static final long SECOND = 1_000_000_000;
     private static final long MILLI = 1_000_000;
@@ -79,7 +63,8 @@ final class ServerTraces implements ExportSource {
             List<Found> found = search(end, limit);
             List<Found> fresh =
                     found.stream().filter(trace -> !known.containsKey(trace.id)).toList();
-            read(fresh, output);
+            new ServerTracesById(api, fresh.stream().map(Found::id).toList(), warnings)
+                    .read(output);
             if (found.size() < limit) {
                 return;
             }
@@ -124,61 +109,5 @@ final class ServerTraces implements ExportSource {
             traces.add(found);
         }
         return traces;
-    }
-
-    private void read(List<Found> traces, TraceOutput output)
-            throws IOException, CommandFailedException {
-        Deque<Future<Answer>> asked = new ArrayDeque<>();
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            try {
-                for (Found trace : traces) {
-                    if (asked.size() == REQUESTS) {
-                        write(asked.remove(), output);
-                    }
-                    asked.add(threads.submit(() -> trace(trace.id)));
-                }
-                while (!asked.isEmpty()) {
-                    write(asked.remove(), output);
-                }
-            } finally {
-                threads.shutdownNow();
-            }
-        }
-    }
-
-    /** An answer of the server. */
-    private record Answer(String id, TraceByIDResponse trace) {}
-
-    private Answer trace(String id) throws IOException, CommandFailedException {
-        byte[] answer =
-                api.getProtobuf(
-                        new ApiRequest("api", "v2", "traces", id).with("log_records", "spans"));
-        try {
-            return new Answer(id, TraceByIDResponse.parseFrom(answer));
-        } catch (InvalidProtocolBufferException e) {
-            throw new CommandFailedException("trace " + id + " came in an unknown format", e);
-        }
-    }
-
-    private void write(Future<Answer> asked, TraceOutput output)
-            throws IOException, CommandFailedException {
-        Answer answer;
-        try {
-            answer = asked.get();
-        } catch (ExecutionException e) {
-            switch (e.getCause()) {
-                case CommandFailedException failed -> throw failed;
-                case IOException io -> throw io;
-                case Throwable other -> throw new IllegalStateException(other);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted");
-        }
-        if (answer.trace.getStatus() == PartialStatus.PARTIAL) {
-            warnings.accept("trace " + answer.id + " is incomplete: " + answer.trace.getMessage());
-        }
-        SpanColumns columns = OtlpColumnAppender.columnsOf(answer.trace.getTrace().toByteArray());
-        output.write(columns, TraceLayout.of(columns));
     }
 }

@@ -14,6 +14,7 @@ import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.search.MatchingTraces;
 import io.tempo.core.storage.LocalObjectStore;
@@ -27,6 +28,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -45,7 +47,11 @@ final class StoredTraces implements ExportSource {
 
     private final Storage storage;
     private final TenantId tenant;
+
+    /** Null if the traces are those with the {@link #ids}. */
     private final MatchingTraces matching;
+
+    private final Set<TraceId> ids;
     private final long startNanos;
     private final long endNanos;
     private final Consumer<String> skipped;
@@ -64,6 +70,7 @@ final class StoredTraces implements ExportSource {
         this.storage = storage;
         this.tenant = tenant;
         this.skipped = skipped;
+        this.ids = Set.of();
         this.startNanos = TimeUnit.SECONDS.toNanos(range.startSeconds());
         this.endNanos = TimeUnit.SECONDS.toNanos(range.endSeconds());
         try {
@@ -73,6 +80,17 @@ final class StoredTraces implements ExportSource {
         } catch (TraceQlException e) {
             throw new CommandFailedException("invalid query: " + e.getMessage(), e);
         }
+    }
+
+    /** Reads the traces with some IDs, in all stored time. */
+    StoredTraces(Storage storage, TenantId tenant, Set<TraceId> ids, Consumer<String> skipped) {
+        this.storage = storage;
+        this.tenant = tenant;
+        this.skipped = skipped;
+        this.ids = ids;
+        this.matching = null;
+        this.startNanos = 0;
+        this.endNanos = Long.MAX_VALUE - REACH_NANOS;
     }
 
     @Override
@@ -107,7 +125,10 @@ final class StoredTraces implements ExportSource {
         List<BlockReader> readers = new ArrayList<>();
         for (BlockMeta block : blocks) {
             try {
-                readers.add(storage.blocks().open(block));
+                BlockReader reader = storage.blocks().open(block);
+                if (matching != null || hasAnyId(reader)) {
+                    readers.add(reader);
+                }
             } catch (IOException e) {
                 skip(block.blockId(), e);
             }
@@ -133,6 +154,23 @@ final class StoredTraces implements ExportSource {
         }
     }
 
+    private boolean hasAnyId(BlockReader block) throws IOException {
+        for (TraceId id : ids) {
+            if (block.contains(id)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private BitSet withIds(TraceTable table) {
+        BitSet found = new BitSet();
+        for (int trace = 0; trace < table.traceCount(); trace++) {
+            found.set(trace, ids.contains(table.traceId(trace)));
+        }
+        return found;
+    }
+
     private void skip(UUID block, IOException failure) {
         skipped.accept(
                 "block "
@@ -142,7 +180,7 @@ final class StoredTraces implements ExportSource {
     }
 
     private BitSet others(TraceTable table) throws IOException {
-        BitSet others = matching.in(table);
+        BitSet others = matching == null ? withIds(table) : matching.in(table);
         others.flip(0, table.traceCount());
         return others;
     }

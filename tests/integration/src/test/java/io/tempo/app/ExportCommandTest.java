@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.zip.GZIPInputStream;
 
 /** {@code tempo export} from a server and from the blocks of a folder. */
 class ExportCommandTest {
@@ -124,6 +125,44 @@ class ExportCommandTest {
     }
 
     @Test
+    void idsAreFoundAtAnyTimeAndAMissingOneFails() throws Exception {
+        GoldenBlock.put(folder, "vParquet5");
+        exportStored("{ status = error }");
+        Set<String> all = spans();
+        List<String> ids =
+                all.stream()
+                        .map(span -> span.substring(0, 32))
+                        .distinct()
+                        .sorted()
+                        .limit(2)
+                        .toList();
+        all.removeIf(span -> !ids.contains(span.substring(0, 32)));
+        Path packed = folder.resolve("kept.jsonl.gz");
+        try (TestTempo tempo = TestTempo.start(folder)) {
+            for (String source :
+                    List.of(
+                            "--url=http://localhost:" + tempo.httpPort(),
+                            "--storage.trace.local.path=" + folder.resolve("blocks"))) {
+                Outcome twice =
+                        Outcome.of("export", ids.get(0), ids.get(0), source, "-o=" + packed);
+                assertThat(twice.code()).as(twice.err()).isZero();
+                assertThat(twice.out()).startsWith("1 trace, ");
+
+                Outcome some =
+                        Outcome.of("export", ids.get(0), "abc", ids.get(1), source, "-o=" + packed);
+                assertThat(some.code()).isOne();
+                assertThat(some.err()).containsPattern("no trace 0+abc").hasLineCount(1);
+                // This finds nothing, and so leaves the file alone.
+                assertThat(Outcome.of("export", "abc", source, "-o=" + packed).code()).isOne();
+                try (var in = new GZIPInputStream(Files.newInputStream(packed))) {
+                    Files.write(file(), in.readAllBytes());
+                }
+                assertThat(spans()).isEqualTo(all);
+            }
+        }
+    }
+
+    @Test
     void whatFailsLeavesTheFileAsItWas() throws IOException {
         Files.writeString(file(), "before");
         Outcome refused = export("{ }", "--url=http://localhost:1");
@@ -160,6 +199,8 @@ class ExportCommandTest {
                     export --format csv                   | otlp-json or parquet
                     export --format parquet               | --output
                     export --start 1h --end 2h            | --start must be before --end
+                    export abc {}                         | one TraceQL query, or trace IDs
+                    export 4bf92x                         | got 4bf92x
                     export {} --url ftp://x               | --url
                     """)
     void saysWhatIsWrongWithACommandLine(String line, String said) {
