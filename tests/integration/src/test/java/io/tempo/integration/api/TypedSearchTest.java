@@ -70,12 +70,15 @@ final class TypedSearchTest {
                 REQUEST_ID,
                 "level=error msg=declined trace_id=" + CHECKOUT,
                 "SELECT * FROM orders WHERE name = ?",
-                "error=true service=orders"
+                "error=true service=orders",
+                "service=orders globex",
+                "service:orders status:error globex -nowhere",
+                "tenant.id:globex timeout"
             })
     void findsTheTrace(String text) {
         Outcome outcome = search(text);
         assertThat(outcome.out()).as(outcome.err()).contains(CHECKOUT, "1 trace,");
-        assertThat(outcome.err()).startsWith("query: {");
+        assertThat(outcome.err()).containsPattern("^query: \\(?\\{");
     }
 
     @Test

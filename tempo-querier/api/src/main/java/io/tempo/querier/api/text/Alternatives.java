@@ -19,6 +19,7 @@ import io.tempo.core.traceql.TraceQl;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -73,6 +74,9 @@ public final class Alternatives {
     /** The stages after the first filter. */
     private String rest = "";
 
+    /** Joins conditions in the form that the query has. */
+    private Function<List<String>, String> writer = QueryText::filter;
+
     /**
      * Finds the alternatives of a valid query; there are none unless it begins with a filter, or
      * with {@link Negations}.
@@ -83,13 +87,26 @@ public final class Alternatives {
             Negations.conditionIn(typed.stages().getFirst())
                     .ifPresent(excluded -> withExcludedWords(excluded, typed.stages()));
         }
-        if (known.isEmpty()
-                || !(query.body() instanceof Pipeline pipeline)
-                || !(pipeline.stages().getFirst() instanceof SpansetFilter filter)) {
+        if (known.isEmpty() || !(query.body() instanceof Pipeline pipeline)) {
             return;
         }
-        rest = query.text().substring(filter.text().length());
+        List<Stage> stages = pipeline.stages();
+        Optional<Words> anywhere = QueryText.wordsOfTraces(stages.getFirst());
+        int end = anywhere.isPresent() ? 2 : 1;
+        if (stages.size() < end || !(stages.get(end - 1) instanceof SpansetFilter filter)) {
+            return;
+        }
+        rest =
+                query.text()
+                        .substring(
+                                new Pipeline(stages.subList(0, end), pipeline.at())
+                                        .text()
+                                        .length());
         flatten(filter.expression());
+        if (anywhere.isPresent()) {
+            conditions.add(anywhere.get());
+            writer = QueryText::withWordsAnywhere;
+        }
         if (conditions.size() > MAX_PARTS) {
             return;
         }
@@ -123,15 +140,20 @@ public final class Alternatives {
      */
     private void withExcludedWords(FieldExpression excluded, List<Stage> stages) {
         List<String> wanted = new ArrayList<>();
-        if (stages.size() == 2 && stages.getLast() instanceof SpansetFilter others) {
-            wanted.add(QueryText.condition(others.expression()));
-        } else if (stages.size() > 1) {
-            return;
+        for (Stage stage : stages.subList(1, stages.size())) {
+            Optional<? extends FieldExpression> condition =
+                    stage instanceof SpansetFilter others
+                            ? Optional.of(others.expression())
+                            : QueryText.wordsOfTraces(stage);
+            if (condition.isEmpty()) {
+                return;
+            }
+            wanted.add(QueryText.condition(condition.get()));
         }
         List<String> words = wordsIn(excluded).toList();
         if (!words.isEmpty()) {
             wanted.addAll(words);
-            add(new Alternative(Kind.SIMILAR_VALUE, QueryText.filter(wanted), ""));
+            add(new Alternative(Kind.SIMILAR_VALUE, QueryText.withWordsAnywhere(wanted), ""));
         }
     }
 
@@ -257,7 +279,7 @@ public final class Alternatives {
                         .map(one -> one.equals(old) ? replacement : QueryText.condition(one))
                         .filter(one -> !one.isEmpty())
                         .toList();
-        add(new Alternative(kind, QueryText.filter(changed) + rest, leftOut));
+        add(new Alternative(kind, writer.apply(changed) + rest, leftOut));
     }
 
     private void add(Alternative alternative) {

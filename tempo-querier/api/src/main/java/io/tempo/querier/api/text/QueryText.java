@@ -8,10 +8,17 @@ import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.Literal;
 import io.tempo.core.traceql.FieldExpression.Words;
 import io.tempo.core.traceql.Operator;
+import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
+import io.tempo.core.traceql.SpansetExpression.SpansetOperation;
+import io.tempo.core.traceql.Stage;
 import io.tempo.core.traceql.Static;
+import io.tempo.core.traceql.TraceQl;
 
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Writes parts of queries as a person would, with fewer parentheses than their canonical text. */
 final class QueryText {
@@ -27,6 +34,37 @@ final class QueryText {
 
     static String filter(List<String> conditions) {
         return conditions.isEmpty() ? "{ }" : "{ " + String.join(" && ", conditions) + " }";
+    }
+
+    /**
+     * The query for the spans that meet some conditions, in the traces that have the words among
+     * them. Within one filter, {@code words()} would hold only for the spans with the most words.
+     * The web UI recognizes this form.
+     */
+    static String withWordsAnywhere(List<String> conditions) {
+        Map<Boolean, List<String>> areWords =
+                conditions.stream()
+                        .collect(
+                                Collectors.partitioningBy(one -> one.startsWith(Words.NAME + "(")));
+        if (areWords.get(false).isEmpty()) {
+            return filter(conditions);
+        }
+        return areWords.get(true).stream()
+                        .map(words -> tracesWith(words) + " | ")
+                        .collect(Collectors.joining())
+                + filter(areWords.get(false));
+    }
+
+    private static String tracesWith(String words) {
+        return "({ " + words + " } && { })";
+    }
+
+    /** The words of a stage that {@link #withWordsAnywhere} has written. */
+    static Optional<Words> wordsOfTraces(Stage stage) {
+        return stage instanceof SpansetOperation(_, SpansetFilter(Words words, _), _, _)
+                        && TraceQl.parse(tracesWith(words.text())).text().equals(stage.text())
+                ? Optional.of(words)
+                : Optional.empty();
     }
 
     static String words(String text) {

@@ -10,14 +10,16 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
  * Converts a text of words and {@code key=value} terms to TraceQL. A {@code key=value} term becomes
- * a condition if its key is the name of a field, or resembles such a name. Everything else is
- * searched for as words, and so is a whole SQL statement. {@link Negations} exclude whole traces.
+ * a condition if its key is the name of a field, or resembles such a name. So do {@link
+ * ColonFilters}. Everything else is searched for as words anywhere in the trace, and so is a whole
+ * SQL statement. {@link Negations} exclude whole traces.
  *
  * @param notes messages that tell the user where the query may differ from what they meant
  */
@@ -53,6 +55,18 @@ public record TypedText(String query, List<String> notes) {
 
     /** Whether {@link #of} needs the names of attributes for a text. */
     public static boolean needsAttributes(String text) {
+        return hasComparisons(text) || (!isPasted(text.strip()) && ColonFilters.mayBeIn(text));
+    }
+
+    /** Signs and colons in statements, JSON and pasted lines are neither negations nor filters. */
+    private static boolean isPasted(String text) {
+        return text.length() > MAX_ANALYSED_LENGTH
+                || isStatement(text)
+                || text.startsWith("{")
+                || text.contains("\n");
+    }
+
+    private static boolean hasComparisons(String text) {
         return text.length() <= MAX_ANALYSED_LENGTH
                 && HAS_COMPARISON.matcher(text).find()
                 && !isStatement(text);
@@ -64,39 +78,36 @@ public record TypedText(String query, List<String> notes) {
 
     /** Reads a text that is no {@linkplain #isQuery query}. The result is valid. */
     public static TypedText of(String typed, KnownAttributes known) {
-        String text = typed.strip();
-        // Signs in statements, JSON and pasted lines are no negations.
-        if (text.length() > MAX_ANALYSED_LENGTH
-                || isStatement(text)
-                || text.startsWith("{")
-                || text.contains("\n")) {
-            return filterFor(text, known);
+        if (isPasted(typed.strip())) {
+            return queryFor(typed.strip(), known, QueryText::withWordsAnywhere);
         }
+        String text = ColonFilters.rewritten(typed.strip(), known);
         List<String> notes = new ArrayList<>();
         Negations negations =
                 Negations.in(
                         text,
                         known,
                         term -> {
-                            TypedText negated = filterFor(term, known);
+                            TypedText negated = queryFor(term, known, QueryText::filter);
                             notes.addAll(negated.notes);
                             return negated.query.substring(1, negated.query.length() - 1).strip();
                         });
         if (negations.conditions().isEmpty() || !TraceQl.isValid(negations.query())) {
-            TypedText whole = filterFor(text, known);
+            TypedText whole = queryFor(text, known, QueryText::withWordsAnywhere);
             return STARTS_WITH_NOT.matcher(text).lookingAt()
                     ? new TypedText(whole.query, List.of(NOT_IS_A_WORD))
                     : whole;
         }
-        TypedText rest = filterFor(negations.rest(), known);
+        TypedText rest = queryFor(negations.rest(), known, QueryText::withWordsAnywhere);
         notes.addAll(rest.notes);
         notes.add("Traces that have a span with " + negations.condition() + " are left out.");
         String filter = rest.query.equals("{ }") ? "" : " | " + rest.query;
         return new TypedText(negations.query() + filter, List.copyOf(notes));
     }
 
-    /** The query that is one filter. */
-    private static TypedText filterFor(String text, KnownAttributes known) {
+    /** The query for a text without negations; {@code writer} joins its conditions. */
+    private static TypedText queryFor(
+            String text, KnownAttributes known, Function<List<String>, String> writer) {
         if (EXPRESSION.matcher(text).find() && !isStatement(text)) {
             String braced = "{ " + text + " }";
             String corrected = QueryCorrection.of(braced, known).orElse(braced);
@@ -106,10 +117,9 @@ public record TypedText(String query, List<String> notes) {
         }
         List<String> conditions = new ArrayList<>();
         List<String> notes = new ArrayList<>();
-        String words =
-                needsAttributes(text) ? takeConditions(text, known, conditions, notes) : text;
+        String words = hasComparisons(text) ? takeConditions(text, known, conditions, notes) : text;
         addWords(words, conditions, notes);
-        return new TypedText(QueryText.filter(conditions), List.copyOf(notes));
+        return new TypedText(writer.apply(conditions), List.copyOf(notes));
     }
 
     /** Adds the comparisons that are conditions, and returns the rest of the text. */

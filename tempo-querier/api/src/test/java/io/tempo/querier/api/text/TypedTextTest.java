@@ -65,7 +65,18 @@ final class TypedTextTest {
                     Error: !important is NOT valid -> { words("Error: !important is NOT valid") }
                     region!=nil -> { .region != nil }
                     outcome=failed -> { trace:outcome = "failed" }
-                    500 http.route=/cart x -> { span.http.route = "/cart" && words("500 x") }
+                    500 http.route=/cart x -> ({ words("500 x") } && { }) | { span.http.route = "/cart" }
+                    service:payment status:error -> { resource.service.name = "payment" && status = error }
+                    name:"GET /a" OR span.http.route:/b -> { (name = "GET /a" || span.http.route = "/b") }
+                    tenant.id:4711 -> { (span.tenant.id = 4711 || span.tenant.id = "4711") }
+                    span:name=x -> { span:name = "x" }
+                    name = status:error -> { name = "status:error" }
+                    "a status:error" -> { words(`"a status:error"`) }
+                    localhost:8080 db:5432 region:5432 -> { words("localhost:8080 db:5432 region:5432") }
+                    http://service:80/name:x service://a -> { words("http://service:80/name:x service://a") }
+                    Error: timeout status: error -> { words("Error: timeout status: error") }
+                    servce:a tenant:b status:500 -> { words("servce:a tenant:b status:500") }
+                    event.js:12 name::new -> { words("event.js:12 name::new") }
                     service=7 duration>200 -> { resource.service.name = "7" && duration > 200ms }
                     region='eu west' && exception.type=E -> { .region = "eu west" && event.exception.type = "E" }
                     tenant.id==007 -> { span.tenant.id = "007" }
@@ -75,7 +86,7 @@ final class TypedTextTest {
                     region=eu AND duration>1s -> { .region = "eu" && duration > 1s }
                     name=a or name=b and error=true -> { (name = "a" || (name = "b" && status = error)) }
                     error=true AND (name=a OR name=b) -> { status = error && (name = "a" || name = "b") }
-                    name=a black and white -> { name = "a" && words("black and white") }
+                    name=a black and white -> ({ words("black and white") } && { }) | { name = "a" }
                     http.route=/v1.0/* name=GET* -> { span.http.route =~ `/v1\\.0/.*` && name =~ "GET.*" }
                     http.route="/*" region=* -> { span.http.route = "/*" && .region != nil }
                     /pay?qty=0 qty=0 -> { words("/pay?qty=0 qty=0") }
@@ -103,6 +114,7 @@ final class TypedTextTest {
                     name != GET* service=a -> name =~ "GET.*" -> resource.service.name = "a"
                     name!~.*z -> name =~ ".*z" ->
                     -http.route=/ready -> span.http.route = "/ready" ->
+                    -service:a -> resource.service.name = "a" ->
                     NOT service=a -> resource.service.name = "a" ->
                     NOT (name=a OR name=b) -> (name = "a" || name = "b") ->
                     !(name="a") -> name = "a" ->
@@ -232,6 +244,7 @@ final class TypedTextTest {
                     { name = "a.b" } -> { name =~ `(?i).*a\\.b.*` }
                     { kind = client && status = error } -> { kind = client } && { status = error }
                     { words("select a from t2 where b = 'open'") } -> { words("select a from t2 where b =") }
+                    ({ words("x") } && { }) | { .tenant.di = "a" } | count() > 1 -> ({ words("x") } && { }) | { span.tenant.id = "a" } | count() > 1
                     { words("payment timeuot") } -> { words("timeuot") }
                     """)
     void proposesFirst(String query, String alternative) {
@@ -247,6 +260,7 @@ final class TypedTextTest {
                     unknown option -x -> { words("unknown option") && words("x") }
                     tar -czf failed -v -> { words("tar failed") && words("czf") && words("v") }
                     value is NOT valid -> { words("value is") && words("valid") }
+                    name=a option -x -> ({ words("option") } && { }) | ({ words("x") } && { }) | { name = "a" }
                     -Xmx -> { words("Xmx") }
                     """)
     void aMessageThatIsReadAsANegationIsProposedAsWords(String text, String alternative) {
@@ -281,6 +295,8 @@ final class TypedTextTest {
                         "=",
                         "=~",
                         ">",
+                        ":",
+                        "-",
                         "\"",
                         "'",
                         "`",
