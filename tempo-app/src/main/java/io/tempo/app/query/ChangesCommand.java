@@ -20,7 +20,9 @@ import java.time.Instant;
         sortOptions = false,
         description = {
             "Shows which operations got slower, fail more, or are called more or less often.",
-            "The baseline is the time just before --start; with --baseline, the same time range."
+            "Without --start or a baseline, it compares the last two runs of a restarted service.",
+            "Otherwise the baseline is the time just before --start; with --baseline, the same time"
+                    + " range."
         })
 final class ChangesCommand extends SelectionCommand {
 
@@ -57,7 +59,7 @@ final class ChangesCommand extends SelectionCommand {
             if (baselineEnd != null) {
                 throw wrong("--baseline-end needs --baseline-start");
             }
-            return request;
+            return baseline == null && !has("--start") ? request.with("lastRuns", "true") : request;
         }
         Instant now = Instant.now();
         long start = baselineStart.at(now).getEpochSecond();

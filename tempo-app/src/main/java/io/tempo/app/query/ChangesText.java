@@ -18,15 +18,16 @@ final class ChangesText {
     private ChangesText() {}
 
     static void print(JsonNode answer, boolean withTree, Terminal terminal, PrintWriter out) {
-        out.println("selected: " + side(answer.path("current")));
-        out.println("baseline: " + side(answer.path("baseline")));
-        out.println();
-        if (answer.path("findings").isEmpty()) {
-            out.println("no changes found");
+        printSides(answer, terminal, out);
+        if (answer.path("findings").isEmpty() && answer.path("errors").isEmpty()) {
+            out.println(withoutFindings(answer));
         }
         int rank = 0;
         for (JsonNode finding : answer.path("findings")) {
             out.printf("%2d. %s%n", ++rank, plain(finding.path("text").asText(), terminal));
+            if (!finding.path("message").asText().isEmpty()) {
+                out.println("    " + Cells.clean(finding.path("message").asText()));
+            }
             JsonNode example =
                     finding.path(
                             finding.path("example").isObject() ? "example" : "baselineExample");
@@ -43,6 +44,11 @@ final class ChangesText {
             }
         }
         printOmitted(answer.path("omittedFindings"), "smaller change", out);
+        for (JsonNode error : answer.path("errors")) {
+            if (!error.path("inFindings").asBoolean()) {
+                printError(error, terminal, out);
+            }
+        }
         for (JsonNode field : answer.path("attributes")) {
             out.println(
                     "differs in "
@@ -55,6 +61,57 @@ final class ChangesText {
             tree(answer.path("tree"), terminal).print(terminal, out);
             printOmitted(answer.path("omittedNodes"), "shorter call", out);
         }
+    }
+
+    private static void printSides(JsonNode answer, Terminal terminal, PrintWriter out) {
+        JsonNode runs = answer.path("runs");
+        String newest = "";
+        String previous = "";
+        if (runs.isObject()) {
+            int skipped = runs.path("skippedRuns").asInt();
+            newest = "the newest run of " + Cells.clean(runs.path("service").asText()) + ", ";
+            previous =
+                    skipped == 0
+                            ? "the previous run, "
+                            : "the previous run (skipping " + skipped + " with only jobs), ";
+        }
+        out.println("selected: " + side(answer.path("current")));
+        out.println("          " + newest + period(answer.path("current"), terminal));
+        out.println("baseline: " + side(answer.path("baseline")));
+        out.println("          " + previous + period(answer.path("baseline"), terminal));
+        out.println();
+    }
+
+    private static String period(JsonNode side, Terminal terminal) {
+        return IncidentsCommand.time(side.path("startUnixMs"), terminal)
+                + " to "
+                + IncidentsCommand.time(side.path("endUnixMs"), terminal);
+    }
+
+    private static String withoutFindings(JsonNode answer) {
+        if (answer.at("/current/empty").asBoolean()) {
+            return "nothing to compare: the "
+                    + (answer.hasNonNull("runs") ? "newest run" : "selection")
+                    + " is empty";
+        }
+        return answer.at("/baseline/empty").asBoolean()
+                ? "nothing to compare: the baseline is empty"
+                : "no changes found";
+    }
+
+    private static void printError(JsonNode error, Terminal terminal, PrintWriter out) {
+        String line =
+                "%s: %s %s: %s"
+                        .formatted(
+                                error.path("kind").asText().equals("new")
+                                        ? "new error"
+                                        : "error gone",
+                                error.path("service").asText(),
+                                error.path("operation").asText(),
+                                error.path("text").asText());
+        out.println(plain(line, terminal));
+        out.println("    " + Cells.clean(error.path("message").asText()));
+        out.println("    trace " + Cells.clean(error.at("/example/traceID").asText()));
     }
 
     static String share(JsonNode field, String others) {

@@ -94,7 +94,7 @@ final class IncidentsCommand extends SelectionCommand {
         return incident.path("ongoing").asBoolean() ? "ongoing" : "until " + end;
     }
 
-    private static String time(JsonNode unixMillis, Terminal terminal) {
+    static String time(JsonNode unixMillis, Terminal terminal) {
         return Times.seconds(unixMillis.asLong() * 1_000_000, terminal.zone());
     }
 }

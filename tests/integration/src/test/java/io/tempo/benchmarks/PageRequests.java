@@ -91,6 +91,7 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
 
     /** Compares the newest incident with its baseline, or else the last quarter with the rest. */
     private void changes(Api api) {
+        require(get(api, "/api/changes/runs?", spans()).has("reason"), "no search for runs");
         series(api, spans() + " | count_over_time() with (exemplars=false, sample=true)");
         JsonNode found = get(api, INCIDENTS + "changes=true&", spans());
         JsonNode compared = found.at("/incidents/0/compared");

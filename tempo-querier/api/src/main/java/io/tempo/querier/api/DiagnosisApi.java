@@ -13,6 +13,8 @@ import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.changes.AttributePlan;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
 import io.tempo.querier.diagnosis.changes.Changes;
+import io.tempo.querier.diagnosis.changes.RunSearch;
+import io.tempo.querier.diagnosis.changes.Runs;
 import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
@@ -183,30 +185,51 @@ final class DiagnosisApi {
     ChangeReport changes(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         DiagnosisFilter current = filterOf(parameters, caller);
-        DiagnosisFilter baseline = baseline(parameters, current, caller);
         boolean withAttributes = parameters.bool("attributes", true);
         boolean withValues = parameters.bool("values", false);
         boolean isQuick = parameters.bool("quick", false);
         boolean ofRuns = parameters.bool("runs", false);
+        boolean ofLastRuns = parameters.bool("lastRuns", false);
+        for (String name : List.of("baselineQ", "baselineStart", "baselineEnd")) {
+            if (ofLastRuns && parameters.text(name).isPresent()) {
+                throw ApiException.badRequest("lastRuns selects the baseline: leave out " + name);
+            }
+        }
+        DiagnosisFilter baseline = baseline(parameters, current, caller);
         return answer(
                 parameters,
                 caller,
                 current,
                 session -> {
-                    Changes changes =
-                            ofRuns
-                                    ? Changes.betweenRuns(session, current, baseline)
-                                    : Changes.between(session, current, baseline);
+                    Changes changes;
+                    if (ofLastRuns) {
+                        changes = Changes.betweenLastRuns(session, current, baseline);
+                    } else if (ofRuns) {
+                        changes = Changes.betweenRuns(session, current, baseline);
+                    } else {
+                        changes = Changes.between(session, current, baseline);
+                    }
                     return isQuick
                             ? changes.quickReport()
                             : changes.report(withAttributes, withValues);
                 });
     }
 
+    Runs.Report runs(Parameters parameters, Caller caller)
+            throws ApiException, InterruptedException {
+        DiagnosisFilter filter = filterOf(parameters, caller);
+        return answer(parameters, caller, filter, session -> RunSearch.in(session, filter));
+    }
+
     AttributePlan.Report changedAttributes(Parameters parameters, Caller caller)
             throws ApiException, InterruptedException {
         DiagnosisFilter current = filterOf(parameters, caller);
         DiagnosisFilter baseline = baseline(parameters, current, caller);
+        if (parameters.bool("lastRuns", false)) {
+            throw ApiException.badRequest(
+                    "a plan needs fixed times: replace lastRuns by the times in the field runs of"
+                            + " /api/changes");
+        }
         AttributePlan plan;
         try {
             plan = AttributePlan.parse(parameters.text("plan").orElse(""));

@@ -16,6 +16,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Offers the routes of the {@link DiagnosisApi} as MCP tools for language models. */
 final class McpDiagnosis {
@@ -76,7 +77,9 @@ final class McpDiagnosis {
                             + " finding's \"shared\" is what its slow or failed calls have in"
                             + " common; \"usual\" means that they were always so. Compares a time"
                             + " range with the time before, one version with another, or slow or"
-                            + " failed traces with the rest.",
+                            + " failed traces with the rest. Without start, since, a baseline or an"
+                            + " incident, it compares the last two runs of a restarted application,"
+                            + " and lists the errors that are new or gone.",
                         McpRange.arguments(
                                 QUERY,
                                 Tool.Argument.optional(
@@ -197,15 +200,28 @@ final class McpDiagnosis {
                             .with("baselineEnd", to.getEpochSecond());
         } else if (arguments.containsKey("baseline_end")) {
             throw ApiException.badRequest("baseline_end needs baseline_start");
+        } else if (Stream.of("start", "since", "baseline_query")
+                .noneMatch(arguments::containsKey)) {
+            parameters = parameters.with("lastRuns", true);
         }
         ObjectNode answer = JsonTrees.of(api.changes(parameters, caller));
+        if (answer.path("runs") instanceof ObjectNode runs) {
+            // The two sides have these times in a form that a model can read.
+            runs.retain("service", "skippedRuns");
+            answer.withObjectProperty("current").put("name", "the newest run");
+            answer.withObjectProperty("baseline").put("name", "the previous run");
+        } else {
+            answer.remove("errors"); // An empty list would read as "no errors".
+        }
+        McpForm form = McpForm.SHORT.unlessIn(arguments);
+        if (form == McpForm.SHORT) {
+            answer.path("errors").forEach(error -> ((ObjectNode) error).remove("query"));
+        }
         if (!"true".equals(arguments.get("tree"))) {
             answer.remove(List.of("tree", "omittedNodes"));
             answer.path("findings").forEach(finding -> ((ObjectNode) finding).remove("nodes"));
         }
-        return McpForm.SHORT
-                .unlessIn(arguments)
-                .content("changes", answer, "Narrow the query to one root operation.");
+        return form.content("changes", answer, "Narrow the query to one root operation.");
     }
 
     private Tool.Content map(Map<String, String> arguments, Caller caller)

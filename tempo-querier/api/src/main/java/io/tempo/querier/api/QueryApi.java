@@ -130,6 +130,7 @@ public final class QueryApi implements AutoCloseable {
         add(server, api + "/errors/{group}", page(DiagnosisApi::impact));
         add(server, api + "/changes", page(DiagnosisApi::changes));
         add(server, api + "/changes/attributes", page(DiagnosisApi::changedAttributes));
+        add(server, api + "/changes/runs", page(DiagnosisApi::runs));
         add(server, api + "/sampling", page(DiagnosisApi::sampling));
         add(server, api + "/settled", page(DiagnosisApi::settled));
         add(server, api + "/requests", page(DiagnosisApi::requests));

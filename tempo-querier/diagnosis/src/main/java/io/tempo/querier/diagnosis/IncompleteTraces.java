@@ -61,7 +61,7 @@ public final class IncompleteTraces {
      * Returns whether a trace ended within the last {@link #ARRIVAL}, and lacks the parent of some
      * span.
      */
-    private boolean lacksParent(TraceMatch trace) {
+    public boolean lacksParent(TraceMatch trace) {
         return isRecent(trace) && trace.details().request().getIncomplete();
     }
 

@@ -40,6 +40,7 @@ public final class SpanSource {
     private static final String VERSION = "service.version";
     private static final String ENVIRONMENT = "deployment.environment.name";
     private static final String NAMESPACE = "k8s.namespace.name";
+    private static final String PROCESS = "service.instance.id";
     private static final long SECOND = 1_000_000_000;
 
     private final TracesData.Builder spans = TracesData.newBuilder();
@@ -119,6 +120,10 @@ public final class SpanSource {
             return with(ENVIRONMENT, environment);
         }
 
+        Call inProcess(String id) {
+            return with(PROCESS, id);
+        }
+
         public Call ok() {
             return with("http.status_code", "200");
         }
@@ -172,7 +177,10 @@ public final class SpanSource {
         }
         call.change().accept(span);
         span.getAttributesList().stream()
-                .filter(one -> List.of(VERSION, ENVIRONMENT, NAMESPACE).contains(one.getKey()))
+                .filter(
+                        one ->
+                                List.of(VERSION, ENVIRONMENT, NAMESPACE, PROCESS)
+                                        .contains(one.getKey()))
                 .forEach(resource.getResourceBuilder()::addAttributes);
         return end;
     }

@@ -12,6 +12,8 @@ import io.tempo.querier.diagnosis.changes.Changes;
 import io.tempo.querier.diagnosis.map.ServiceMap;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.util.Collections;
 import java.util.List;
@@ -138,6 +140,101 @@ class TwoRunsTest {
                         .add(NOW, 101, PAGE)
                         .add(NOW, 1, PAGE.failing("reset by peer"));
         assertThat(changes(source, true).findings()).isEmpty();
+    }
+
+    private static List<String> errorsOf(ChangeReport report) {
+        return report.errors().stream()
+                .map(one -> one.kind() + " " + one.message() + ": " + one.text())
+                .toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"159, 160", "5999, about 6000"})
+    void newAndGoneErrorsAreListedAtAnySizeButAreNoFindings(int good, String all) throws Exception {
+        SpanSource source =
+                new SpanSource()
+                        .add(BEFORE, good, PAGE)
+                        .add(BEFORE, 1, PAGE.failing("disk full"))
+                        .add(NOW, good, PAGE)
+                        .add(NOW, 1, PAGE.failing("no coupon"));
+        ChangeReport report = changes(source, true);
+        assertThat(errorsOf(report))
+                .containsExactly(
+                        "new no coupon: 0 of %1$s → 1 of %1$s requests".formatted(all),
+                        "gone disk full: 1 of %1$s → 0 of %1$s requests".formatted(all));
+        assertThat(report.findings()).isEmpty();
+        assertThat(report.warnings()).anyMatch(text -> text.contains("more than 100 requests"));
+        assertThat(changes(source, false).errors()).isEmpty();
+    }
+
+    @Test
+    void aSignificantNewErrorIsOneFindingWithItsCounts() throws Exception {
+        ChangeReport report =
+                changes(
+                        new SpanSource()
+                                .add(BEFORE, 160, PAGE)
+                                .add(NOW, 160, PAGE.failing("no order 7")),
+                        true);
+        assertThat(report.findings().getFirst().text())
+                .endsWith("new error: 0 of 160 → 160 of 160 requests");
+        assertThat(report.errors()).singleElement().matches(ChangeReport.ChangedError::inFindings);
+    }
+
+    @Test
+    void anErrorIsNotGoneUnlessItsOperationSucceededAndAllTracesAreStored() throws Exception {
+        Call query = query("web", "shop");
+        List<Call> before = thrice(server("web", 5, query.failing("deadlock")).failing("500"));
+        assertThat(errorsOf(changes(runs(before, thrice(page(1))), true)))
+                .containsExactly("gone deadlock: 3 of 3 → 0 of 3 requests");
+        for (Call request :
+                List.of(
+                        page(0),
+                        page(0).with("http.status_code", "401"),
+                        page(1).named("other"),
+                        server("web", 5, query.failing("no connection")),
+                        page(1).sampled())) {
+            ChangeReport report = changes(runs(before, thrice(request)), true);
+            assertThat(errorsOf(report)).noneMatch(text -> text.startsWith("gone"));
+            assertThat(report.warnings()).anyMatch(text -> text.startsWith("1 error"));
+        }
+    }
+
+    @Test
+    void theErrorOfACorrectedStatementIsGone() throws Exception {
+        Call wrong =
+                client("web", 1)
+                        .with("db.system", "h2")
+                        .with("db.name", "shop")
+                        .with("db.statement", "select nam from customers")
+                        .failing("no column");
+        assertThat(
+                        errorsOf(
+                                changes(
+                                        runs(
+                                                thrice(server("web", 5, wrong).failing("500")),
+                                                thrice(page(1))),
+                                        true)))
+                .containsExactly("gone no column: 3 of 3 → 0 of 3 requests");
+    }
+
+    @Test
+    void theEndOfASlowdownIsFoundDespiteAColdStart() throws Exception {
+        assertThat(findings(thrice(server("web", 805)), List.of(server("web", 900), PAGE, PAGE)))
+                .containsExactly("web serve: 805 ms → 5 ms");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"12, 50, 0", "12, 500, 1", "60, 50, 1"})
+    void aFewColdRequestsAreNotSlowerThanAWarmRun(int requests, int millis, int findings)
+            throws Exception {
+        ChangeReport report =
+                changes(
+                        new SpanSource()
+                                .add(BEFORE, 160, PAGE)
+                                .add(NOW, requests, server("web", millis)),
+                        true);
+        assertThat(report.findings()).hasSize(findings);
+        assertThat(report.warnings().toString().contains("warming up")).isEqualTo(requests == 12);
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tempo.integration.RestartedService;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.core.model.TraceId;
@@ -101,6 +102,15 @@ abstract class ClusterContract {
             askGoldenSet(frontend);
             aTraceIsJudgedWholeAcrossBlocksAndRecentData(client);
         }
+        theLastTwoRunsAreCompared();
+    }
+
+    private void theLastTwoRunsAreCompared() throws Exception {
+        long second = Golden.WINDOW_START_SECONDS - 600;
+        sendGolden(RestartedService.spans(second));
+        String changes = "/api/changes?lastRuns=true&start=" + second + "&end=" + (second + 60);
+        Eventually.passes(
+                "both runs have arrived", () -> RestartedService.check(frontend.json(changes)));
     }
 
     private void aTraceIsJudgedWholeAcrossBlocksAndRecentData(TempoClient blocks) throws Exception {

@@ -17,6 +17,7 @@ import io.tempo.app.Outcome;
 import io.tempo.app.demo.DemoShop;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.Golden;
+import io.tempo.integration.RestartedService;
 import io.tempo.integration.TempoClient;
 import io.tempo.integration.TestTempo;
 
@@ -82,6 +83,41 @@ class DiagnosisTest {
                 .containsPattern(
                         "storefront +orders +%s +%s "
                                 .formatted(edges.at("/0/calls"), edges.at("/0/failed")));
+    }
+
+    @Test
+    void theApiTheCommandAndMcpSelectTheSameRuns() throws Exception {
+        Instant end = ago(600);
+        tempo.send("application/json", RestartedService.spans(end.getEpochSecond() - 100));
+        String range = "start=" + (end.getEpochSecond() - 3600) + "&end=" + end.getEpochSecond();
+        RestartedService.check(client.json("/api/changes?lastRuns=true&" + range));
+        assertThat(client.json("/api/changes?" + range).path("findings")).isEmpty();
+        assertThat(refusal("/api/changes?lastRuns=true&baselineStart=1"))
+                .contains("leave out baselineStart");
+
+        JsonNode ofMcp = tool("get-changes", "start", "", "end", end.toString());
+        RestartedService.check(ofMcp);
+        assertThat(ofMcp.at("/baseline/name").asText()).isEqualTo("the previous run");
+        assertThat(
+                        tool("get-changes", "start", "", "since", "1h", "end", end.toString())
+                                .has("runs"))
+                .isFalse();
+
+        try (TestTempo own = TestTempo.start(folder.resolve("runs"))) {
+            own.send("application/json", RestartedService.spans(NOW.getEpochSecond() - 100));
+            String url = "--url=" + own.http("");
+            assertThat(Outcome.of("query", "changes", url).out())
+                    .contains(
+                            "the newest run of restarted",
+                            "the previous run",
+                            "new error in 1 of 2 requests",
+                            "no coupon",
+                            "error gone: restarted GET /",
+                            "disk full");
+            assertThat(Outcome.of("query", "changes", "--since=1h", url).out())
+                    .contains("the baseline is empty")
+                    .doesNotContain("no changes", "newest run");
+        }
     }
 
     @Test

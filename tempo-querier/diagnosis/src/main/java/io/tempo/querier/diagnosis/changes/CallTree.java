@@ -139,6 +139,11 @@ final class CallTree {
                 : unanswered;
     }
 
+    /** Returns the names that nodes may have for an operation, which may have been rewritten. */
+    Set<String> namesOf(String operation) {
+        return rewritten.withSuccessors(operation);
+    }
+
     double currentRequests() {
         return currentRequests;
     }

@@ -10,6 +10,8 @@ import java.util.List;
  * Durations are in milliseconds, and shares are from 0 to 1.
  *
  * @param findings the most important first; empty if nothing changed
+ * @param errors between two runs, the errors that are new and then those that are gone
+ * @param runs the runs that the server selected; otherwise null
  * @param attributes the attribute values that are more frequent in the current traces than in the
  *     baseline. Only the operations of the top three findings and their ancestors are examined
  * @param values the attribute values in the operations of the top three findings; empty unless they
@@ -21,6 +23,8 @@ import java.util.List;
 public record ChangeReport(
         List<Finding> findings,
         int omittedFindings,
+        List<ChangedError> errors,
+        Runs runs,
         List<ErrorImpact.Field> attributes,
         List<OperationValues> values,
         String attributePlan,
@@ -70,6 +74,29 @@ public record ChangeReport(
             List<ErrorImpact.Field> shared,
             boolean usual) {}
 
+    /**
+     * An error that only one of two runs has.
+     *
+     * @param kind new or gone
+     * @param text the counts in words, such as "0 of 40 → 2 of 40 requests"
+     * @param before the requests with the error in the previous run
+     * @param after those in the newest run
+     * @param inFindings whether a finding says the same
+     * @param query TraceQL that finds the spans with the error
+     * @param example null if there is none
+     */
+    public record ChangedError(
+            String kind,
+            String service,
+            String operation,
+            String message,
+            String text,
+            long before,
+            long after,
+            boolean inFindings,
+            String query,
+            Example example) {}
+
     /** An example span, given by its hexadecimal ids. */
     public record Example(String traceID, String spanID) {}
 
@@ -81,6 +108,8 @@ public record ChangeReport(
      * @param medianMs the median duration of the requests
      * @param p95Ms the 95th percentile of these durations
      * @param typicalTraceID a successful request of median duration; "" if none succeeded
+     * @param empty whether there are no traces, or a run lacks the requests or jobs that the other
+     *     has
      */
     public record Side(
             String query,
@@ -91,7 +120,8 @@ public record ChangeReport(
             double failedShare,
             double medianMs,
             double p95Ms,
-            String typicalTraceID) {}
+            String typicalTraceID,
+            boolean empty) {}
 
     /**
      * A node of the merged call tree: an operation at one path from a root.

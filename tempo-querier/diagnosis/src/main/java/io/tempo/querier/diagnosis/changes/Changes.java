@@ -63,8 +63,15 @@ public final class Changes {
     private final List<List<Difference>> ranked;
     private final List<List<Difference>> shown;
     private final ReportedNodes rows;
-    private final List<String> warnings;
+    private final List<String> warnings = new ArrayList<>();
+
+    /** Null unless the sides are runs, and the previous one has traces. */
+    private final RunErrors errors;
+
     private final ExampleSpans examples = new ExampleSpans();
+
+    /** Null unless {@link #betweenLastRuns} has selected the sides. */
+    private Runs runs;
 
     /**
      * Counts, samples and compares two filters. See {@link ComparedSamples} for traces that are in
@@ -77,13 +84,37 @@ public final class Changes {
     }
 
     /**
-     * As {@link #between}, for two runs of an application. Unless they have many traces, it also
-     * reports the {@link RunChanges}. It does not compare how often requests were sent.
+     * As {@link #between}, for two runs of an application. It also reports the {@link RunErrors}
+     * and, unless they have many traces, the {@link RunChanges}. It does not compare how often
+     * requests were sent.
      */
     public static Changes betweenRuns(
             DiagnosisSession session, DiagnosisFilter current, DiagnosisFilter baseline)
             throws InterruptedException {
         return between(session, current, baseline, limitFor(session, current, baseline), true);
+    }
+
+    /**
+     * Compares the last two runs within a filter's time range. Without such runs, it compares the
+     * whole range with {@code otherwise}, and warns of that.
+     */
+    public static Changes betweenLastRuns(
+            DiagnosisSession session, DiagnosisFilter range, DiagnosisFilter otherwise)
+            throws InterruptedException {
+        Runs.Report found = RunSearch.in(session, range);
+        Runs runs = found.runs();
+        if (runs == null) {
+            Changes changes = between(session, range, otherwise);
+            changes.warnings.addFirst(found.reason() + " It is compared with the time before.");
+            return changes;
+        }
+        Changes changes =
+                betweenRuns(
+                        session,
+                        range.during(runs.start(), runs.end()),
+                        range.during(runs.baselineStart(), runs.baselineEnd()));
+        changes.runs = runs;
+        return changes;
     }
 
     static SampleLimit limitFor(
@@ -158,7 +189,20 @@ public final class Changes {
         Set<String> services = new HashSet<>();
         both.forEach(trace -> trace.calls().forEach(call -> services.add(call.getServiceName())));
         rows = new ReportedNodes(tree, nodes, ServiceNames.of(now.filteredTraces(), services));
-        warnings = HighCardinalityNames.ofTrees(both, rows.services);
+        warnings.addAll(HighCardinalityNames.ofTrees(both, rows.services));
+        if (ofRuns && !before.traces().isEmpty()) {
+            RunChanges.limitWarning(sides).ifPresent(warnings::add);
+            errors =
+                    new RunErrors(
+                            currentTraces,
+                            baselineTraces,
+                            sides,
+                            tree,
+                            Lists.transform(shown, List::getFirst));
+            warnings.addAll(errors.warnings());
+        } else {
+            errors = null;
+        }
         examples.read(
                 ofCurrent,
                 shown.stream().flatMap(one -> one.getFirst().example().stream()).toList());
@@ -236,11 +280,13 @@ public final class Changes {
         return new ChangeReport(
                 findings,
                 ranked.size() - shown.size(),
+                errors == null ? List.of() : errors.errors(),
+                runs,
                 attributes,
                 values,
                 attributePlan,
-                side(sides.now()),
-                side(sides.before()),
+                side(sides.now(), sides.before()),
+                side(sides.before(), sides.now()),
                 rows.rows(),
                 tree.nodes().size() - rows.rows().size(),
                 all.stream().distinct().toList());
@@ -308,7 +354,7 @@ public final class Changes {
                 rows.services.apply(blamesPeer ? operation.service() : node.caller()),
                 first.kind().word(),
                 ofOperation.stream()
-                        .map(Difference::text)
+                        .map(errors == null ? Difference::text : errors::textOf)
                         .collect(joining("; ", operation.shown(rows.services).text() + ": ", "")),
                 first.example()
                         .filter(_ -> first.kind() == Difference.Kind.ERRORS)
@@ -343,7 +389,13 @@ public final class Changes {
                 .name();
     }
 
-    private static ChangeReport.Side side(SampledRequests traffic) {
+    private boolean isEmpty(SampledRequests side, SampledRequests other) {
+        boolean lacksWork =
+                other.hasRequests() ? !side.hasRequests() : other.hasWork() && !side.hasWork();
+        return side.traces().isEmpty() || (ofRuns && lacksWork);
+    }
+
+    private ChangeReport.Side side(SampledRequests traffic, SampledRequests other) {
         DiagnosisFilter filter = traffic.filteredTraces().filter();
         Collection<WeightedTrace> traces = SampledRequests.withoutBackground(traffic.traces());
         ToDoubleFunction<WeightedTrace> millis =
@@ -363,14 +415,15 @@ public final class Changes {
                 traffic.failedShare(),
                 ReportNumbers.rounded(WeightedTrace.quantile(traces, millis, 0.5)),
                 ReportNumbers.rounded(WeightedTrace.quantile(traces, millis, 0.95)),
-                succeeded.isEmpty() ? "" : succeeded.get(succeeded.size() / 2).traceId().toHex());
+                succeeded.isEmpty() ? "" : succeeded.get(succeeded.size() / 2).traceId().toHex(),
+                isEmpty(traffic, other));
     }
 
     private void addWarnings(
             SampledRequests current, SampledRequests baseline, List<String> warnings)
             throws InterruptedException {
-        warnIfFew("The selection", current, warnings);
-        warnIfFew("The baseline", baseline, warnings);
+        warnIfFew(ofRuns ? "The newest run" : "The selection", current, baseline, warnings);
+        warnIfFew(ofRuns ? "The previous run" : "The baseline", baseline, current, warnings);
         double unmatched =
                 tree.nodes().stream()
                         .filter(node -> node.isRoot() && node.requests(BASELINE) == 0)
@@ -394,9 +447,16 @@ public final class Changes {
         warnings.addAll(baseline.filteredTraces().warnings());
     }
 
-    private static void warnIfFew(String side, SampledRequests traffic, List<String> warnings) {
+    private void warnIfFew(
+            String side, SampledRequests traffic, SampledRequests other, List<String> warnings) {
         int traces = traffic.traces().size();
-        if (traces == 0) {
+        if (ofRuns && isEmpty(traffic, other)) {
+            warnings.add(
+                    side
+                            + " is empty: it has "
+                            + (traffic.hasWork() ? "jobs, but " : "")
+                            + "no requests.");
+        } else if (traces == 0) {
             warnings.add(side + " has no traces.");
         } else if (traces < FEW_TRACES) {
             warnings.add(

@@ -56,7 +56,7 @@ final class Differences {
                         .or(
                                 () ->
                                         runs.filter(_ -> measure == TimeChange.Measure.SELF)
-                                                .flatMap(one -> one.slowdown(pooled)))
+                                                .flatMap(one -> one.otherDuration(pooled)))
                         .ifPresent(found::add);
             }
             tested.add(pooled);
@@ -71,6 +71,7 @@ final class Differences {
                     .or(() -> runs.flatMap(one -> one.otherCount(nodes)))
                     .ifPresent(found::add);
         }
+        found.removeIf(one -> ofRuns && RunChanges.mayBeWarmUp(one, sides));
         List<Difference> blamed = new ArrayList<>(found);
         if (found.stream().anyMatch(Differences::isSlowEdge)) {
             List<Difference> likely =

@@ -2,6 +2,7 @@ package io.tempo.querier.diagnosis.changes;
 
 import com.google.common.collect.HashMultimap;
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Maps;
 import com.google.common.collect.SetMultimap;
 import com.google.common.collect.Sets;
 
@@ -79,6 +80,13 @@ final class RewrittenSql {
                         ? null
                         : successors.get(new Query(call.getServiceName(), call.getName()));
         return successor == null ? call : call.toBuilder().setName(successor).build();
+    }
+
+    /** Returns a name, and the statements that have replaced it. */
+    Set<String> withSuccessors(String name) {
+        Set<String> names = Sets.newHashSet(name);
+        names.addAll(Maps.filterKeys(successors, query -> query.statement().equals(name)).values());
+        return names;
     }
 
     private static Set<Use> usesIn(

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * Finds what differs between two runs of an application without a test of significance. A developer
@@ -33,6 +32,19 @@ final class RunChanges {
 
     /** A single request cannot show that a number of calls is constant. */
     private static final int MIN_REQUESTS = 2;
+
+    private static final String NEW_ERROR = "new error in ";
+    private static final String NEW_HANDLED_ERROR = "new handled error in ";
+
+    private static final String WARM_UP_WARNING =
+            " Slowdowns of under %.0f ms are left out, since the newest run is still warming up."
+                    .formatted(TimeChange.WARM_UP_MILLIS);
+
+    /**
+     * A run with fewer requests is still warming up, compared with one of over {@link
+     * #MAX_REQUESTS}.
+     */
+    private static final int COLD_REQUESTS = 25;
 
     private record Failure(String service, String type, String message) {}
 
@@ -61,16 +73,55 @@ final class RunChanges {
                 : Optional.empty();
     }
 
+    /** Returns the warning that the limits turn these rules off, for all traces or for jobs. */
+    static Optional<String> limitWarning(ComparedSamples sides) {
+        String excess;
+        if (!areFew(sides, false)) {
+            excess = MAX_REQUESTS + " requests, so findings";
+        } else if (between(sides).isEmpty()) {
+            excess = MAX_TRACES + " traces, so findings";
+        } else if (!areFew(sides, true)) {
+            excess = MAX_REQUESTS + " runs of jobs, so findings about jobs";
+        } else {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "A run has more than "
+                        + excess
+                        + " must be statistically significant. New and gone errors are listed"
+                        + " regardless."
+                        + (isColder(sides) ? WARM_UP_WARNING : ""));
+    }
+
+    /** Returns whether a slowdown may only be that of a new process against a warm one. */
+    static boolean mayBeWarmUp(Difference difference, ComparedSamples sides) {
+        return difference.kind() == Difference.Kind.SLOWER
+                && difference.after() - difference.before() < TimeChange.WARM_UP_MILLIS
+                && isColder(sides);
+    }
+
+    private static boolean isColder(ComparedSamples sides) {
+        return count(sides.now(), false) < COLD_REQUESTS
+                && count(sides.before(), false) > MAX_REQUESTS;
+    }
+
+    /** Returns whether a difference comes from {@link #newErrors}. */
+    static boolean isNewError(Difference difference) {
+        return difference.text().startsWith(NEW_ERROR)
+                || difference.text().startsWith(NEW_HANDLED_ERROR);
+    }
+
     /** Returns whether each run has few traces with an internal root, or few with another root. */
     private static boolean areFew(ComparedSamples sides, boolean internal) {
-        return Stream.of(sides.now(), sides.before())
-                .allMatch(
-                        run ->
-                                SampledRequests.withoutBackground(run.traces()).stream()
-                                                .filter(one -> isInternal(one) == internal)
-                                                .mapToDouble(WeightedTrace::weight)
-                                                .sum()
-                                        <= MAX_REQUESTS);
+        return Math.max(count(sides.now(), internal), count(sides.before(), internal))
+                <= MAX_REQUESTS;
+    }
+
+    private static double count(SampledRequests run, boolean internal) {
+        return SampledRequests.withoutBackground(run.traces()).stream()
+                .filter(one -> isInternal(one) == internal)
+                .mapToDouble(WeightedTrace::weight)
+                .sum();
     }
 
     private static boolean isInternal(WeightedTrace trace) {
@@ -85,9 +136,11 @@ final class RunChanges {
                                 || node.allVisits().noneMatch(one -> isInternal(one.request())));
     }
 
-    /** Returns a slowdown of every call of an operation. */
-    Optional<Difference> slowdown(OperationNodes operation) {
-        return TimeChange.ofEveryCall(covered(operation));
+    /** Returns a slowdown of every call of an operation, or the end of one. */
+    Optional<Difference> otherDuration(OperationNodes operation) {
+        OperationNodes nodes = covered(operation);
+        return TimeChange.ofEveryCall(nodes, CURRENT)
+                .or(() -> TimeChange.ofEveryCall(nodes, BASELINE));
     }
 
     /** Returns a constant change of the number of calls. */
@@ -144,7 +197,7 @@ final class RunChanges {
                         Difference.Kind.ERRORS,
                         nodes.members(),
                         nodes.service(),
-                        (harms ? "new error in " : "new handled error in ")
+                        (harms ? NEW_ERROR : NEW_HANDLED_ERROR)
                                 + Math.round(affected)
                                 + " of "
                                 + ReportNumbers.count(Math.round(requests), "request"),

@@ -178,6 +178,23 @@ final class SampledRequests {
         return ReportNumbers.rounded(failedShare);
     }
 
+    /** Returns whether a recent trace evidently lacks spans. */
+    boolean isArriving() {
+        return all.stream().map(WeightedTrace::trace).anyMatch(fragments::lacksParent);
+    }
+
+    /** Returns whether some trace is neither a job nor background work. */
+    boolean hasRequests() {
+        return traces.stream()
+                .map(one -> one.details().request())
+                .anyMatch(request -> !request.getInternal() && !request.getBackground());
+    }
+
+    /** Returns whether some trace is not background work. */
+    boolean hasWork() {
+        return traces.stream().anyMatch(one -> !one.details().request().getBackground());
+    }
+
     long storedTraces() {
         return storedTraces;
     }

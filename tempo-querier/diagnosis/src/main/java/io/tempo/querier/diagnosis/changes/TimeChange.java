@@ -59,7 +59,7 @@ final class TimeChange {
     private static final int MIN_SLOW_CALLS = 3;
 
     /** A process that has just started is slower by less than this, after its first request. */
-    private static final double WARM_UP_MILLIS = 100;
+    static final double WARM_UP_MILLIS = 100;
 
     private final OperationNodes nodes;
     private final Measure measure;
@@ -106,19 +106,20 @@ final class TimeChange {
     }
 
     /**
-     * Returns a slowdown between two runs if every call of the later one is far slower than was
-     * usual. One cold call in a small baseline hides this from the tests of significance.
+     * Returns a change between two runs if every call of the {@code slow} one takes far longer than
+     * is usual in the other. One cold call in a small baseline hides this from the tests of
+     * significance.
      */
-    static Optional<Difference> ofEveryCall(OperationNodes operation) {
+    static Optional<Difference> ofEveryCall(OperationNodes operation, CallNode.Side slow) {
         OperationNodes nodes = operation.where(node -> node.isOnBothSides(MIN_SLOW_CALLS));
         if (nodes.nodes().isEmpty()) {
             return Optional.empty();
         }
         TimeChange change = new TimeChange(nodes, Measure.SELF, false);
-        List<Times> slower = change.times.stream().filter(TimeChange::areAllSlow).toList();
+        List<Times> slower = change.times.stream().filter(own -> areAllSlow(own, slow)).toList();
         if (slower.size() < change.times.size()) {
             return ofEveryCall(
-                    nodes.where(node -> slower.stream().anyMatch(own -> own.node == node)));
+                    nodes.where(node -> slower.stream().anyMatch(own -> own.node == node)), slow);
         }
         double after = change.medianNow();
         return change.difference(
@@ -129,9 +130,10 @@ final class TimeChange {
                 nodes.nodes().getFirst().visits(CURRENT));
     }
 
-    private static boolean areAllSlow(Times times) {
-        return Doubles.min(times.current)
-                > Math.max(SLOW_FACTOR * times.usual, times.usual + WARM_UP_MILLIS);
+    private static boolean areAllSlow(Times times, CallNode.Side slow) {
+        double usual = slow == CURRENT ? times.usual : ReportNumbers.median(times.current);
+        return Doubles.min(slow == CURRENT ? times.current : times.baseline)
+                > Math.max(SLOW_FACTOR * usual, usual + WARM_UP_MILLIS);
     }
 
     private static Optional<Difference> find(
