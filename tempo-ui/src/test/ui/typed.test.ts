@@ -1,4 +1,6 @@
-import { conditionsOf } from '../../main/ui/query/conditions';
+import { conditionsOf, FAILED, narrowed, queryOf } from '../../main/ui/query/conditions';
+import { marksFor } from '../../main/ui/query/marks';
+import { inTracesOf } from '../../main/ui/query/spanFilters';
 import { withoutComments } from '../../main/ui/query/tokens';
 import { isPlain, retyped, splitTyped, withTracesOf } from '../../main/ui/query/typed';
 import { spansWith, withWordsFunction } from '../../main/ui/query/words';
@@ -12,8 +14,18 @@ test('all but TraceQL is sent to the server to be interpreted', () => {
 
 test('words after TraceQL narrow it', () => {
   equal(splitTyped('{ a = 1 } | select(b) globex -x'), { traceQl: '{ a = 1 } | select(b)', text: 'globex -x' });
-  equal(withTracesOf('{ .a = 1 } | select(b)', '{ words("c") }'), '{ .a = 1 && words("c") } | select(b)');
+  equal(withTracesOf('{ .a = 1 } | select(b)', '{ words("c") }'), '({ words("c") } && { }) | { .a = 1 } | select(b)');
   equal(withTracesOf('{ }', '{ words("c") }'), '{ words("c") }');
+});
+
+test('words stay anywhere in the trace when their query is edited, marked or linked', () => {
+  const query = '({ words("a }") } && { }) | { name = "b" }';
+  equal(queryOf(conditionsOf(query)!), query);
+  equal(queryOf(conditionsOf(query)!.slice(1)), '{ words("a }") }');
+  equal(narrowed(query, FAILED), '({ words("a }") } && { }) | { name = "b" && span:outcome = "failed" }');
+  equal(marksFor(query), '{ (name = "b") || (words("a") || words("}")) }');
+  equal(inTracesOf(query, '.c'), '({ words("a }") } && { name = "b" } && { .c }) | { .c }');
+  equal(narrowed('{ words("a") && .b = 1 }', FAILED), '{ words("a") && .b = 1 && span:outcome = "failed" }');
 });
 
 test('comments are removed, and paths are not taken for them', () => {

@@ -67,6 +67,8 @@ export interface SideFigures {
   failedShare: number;
   medianMs: number;
   p95Ms: number;
+  /** Whether it has no traces, or is a run without the requests that the other has. */
+  empty?: boolean;
 }
 
 /** How many spans have a field, and its most frequent values. Lists and the like have no literal. */
@@ -86,11 +88,30 @@ export interface OperationValues {
   baseline: FieldValues[];
 }
 
+/** An error that only one of two runs has. */
+export interface ChangedError extends Pick<Finding, 'service' | 'operation' | 'message' | 'query' | 'example'> {
+  kind: 'new' | 'gone';
+  /** Its counts in both runs. */
+  text: string;
+  /** Whether a finding says the same. */
+  inFindings: boolean;
+}
+
+/** The last two runs of an application. Times are in unix seconds. */
+export interface Runs extends Range {
+  service: string;
+  baselineStart: number;
+  baselineEnd: number;
+  /** The runs between the two that had only jobs. */
+  skippedRuns: number;
+}
+
 /** The response of `/api/changes`. */
 export interface Changes {
   /** The most important first. */
   findings: Finding[];
   omittedFindings: number;
+  errors?: ChangedError[];
   /** Of the leading operations. */
   values: OperationValues[];
   /** Set while `values`, and `shared` of the findings, are empty only because no attributes were read. */
@@ -107,6 +128,11 @@ export interface Changes {
 export interface ChangedAttributes extends Pick<Changes, 'values' | 'warnings'> {
   /** Of the first findings, in their order. */
   shared: Finding['shared'][];
+}
+
+/** The runs that the server selects in a range; undefined if there are no two, or much traffic. */
+export async function lastRunsOf(q: string, range: Range, signal: AbortSignal): Promise<Runs | undefined> {
+  return (await askDiagnosis<{ runs: Runs | null }>('api/changes/runs', { q, ...range }, signal)).runs ?? undefined;
 }
 
 /** Compares two sides, without their attributes. */

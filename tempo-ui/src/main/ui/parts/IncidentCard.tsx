@@ -1,7 +1,7 @@
 import type { Incident, Incidents } from '../api/incidents';
 import { visible } from '../api/values';
 import type { View } from '../state/url';
-import { duration, shortened, time } from './format';
+import { duration, time } from './format';
 import { incidentLink, periodOf, STEP } from './incidents';
 
 /** The server does not know the reader's time zone. */
@@ -34,19 +34,27 @@ export function factsOf(incident: Incident): string[] {
   ].filter(Boolean);
 }
 
+const AFTER_FIRST_FIGURE = /(, |(?<=%) of ).*/s;
+
 /** An incident in two lines, as a link to its page. */
 export function IncidentCard({ incident, view }: { incident: Incident; view: View }) {
-  const { harm, cause, severity } = incident;
+  const { text, severity } = incident;
   const isOver = !incident.ongoing && !incident.withoutTraffic;
-  const title = titleOf(incident);
-  const message = cause && !title.endsWith('”') && shortened(cause.message, 60);
+
   return (
-    <a class={`incident ${severity}${isOver ? ' ended' : ''}`} href={incidentLink(incident, view)}>
+    <a
+      class={`incident ${severity}${isOver ? ' ended' : ''}`}
+      href={incidentLink(incident, view)}
+      title={visible(text)}
+    >
+      <small class={`severity ${severity}`}>{severity}</small>{' '}
       <b>
         <Title incident={incident} />
-      </b>{' '}
-      <small>{visible([severity, ...factsOf(incident)].join(' · '))}</small>
-      <span>{visible([harm, figureOf(incident), message].filter(Boolean).join(' · '))}</span>
+      </b>
+      <p>
+        <span>{visible(figureOf(incident).replace(AFTER_FIRST_FIGURE, ''))}</span>
+        <small class="when">{periodOf(incident)}</small>
+      </p>
     </a>
   );
 }

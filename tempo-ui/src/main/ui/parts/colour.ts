@@ -1,5 +1,7 @@
 import { createContext } from 'preact';
 
+import { storedList } from '../state/stored';
+
 export interface Colour {
   [property: string]: string;
   '--hue': string;
@@ -19,18 +21,33 @@ function indexOf(service: string): number {
   return hash % COLOURS;
 }
 
-/** The colours of the first services that the page has shown. */
+/** Further services get the colour of their name. */
+const MOST_STORED = 500;
+
+type Assigned = [service: string, colour: number];
+
+/** The browser keeps the colours, since they depend on the order in which it first showed the services. */
+const stored = storedList(
+  'colours',
+  (value): value is Assigned => Array.isArray(value) && typeof value[0] === 'string' && Number.isInteger(value[1]),
+);
 const taken = new Map<string, number>();
 
-/** The colour of a name, or a free one if another service has it. When none is free, colours repeat. */
+/** The colour that a service had before; else that of its name, or the next one that fewer services have. */
 function colourOf(service: string): number {
-  if (!taken.has(service) && taken.size < COLOURS) {
-    const used = new Set(taken.values());
+  const isNew = () => !taken.has(service) && taken.size < MOST_STORED;
+  if (isNew()) {
+    // Another tab may have added it.
+    stored.all().forEach(([name, colour]) => taken.set(name, colour));
+  }
+  if (isNew()) {
+    const users = (colour: number) => [...taken.values()].filter((one) => one === colour).length;
     const next = [...Array(COLOURS).keys()].map((step) => (indexOf(service) + step) % COLOURS);
     taken.set(
       service,
-      next.find((index) => !used.has(index))!,
+      next.reduce((best, colour) => (users(colour) < users(best) ? colour : best)),
     );
+    stored.set([...taken]);
   }
   return taken.get(service) ?? indexOf(service);
 }
@@ -40,7 +57,7 @@ export function hue(service: string): Colour {
   return hueAt(colourOf(service));
 }
 
-/** Like `hue`, for services that one picture must tell apart: those whose colour is taken get a free one. */
+/** Like `hue`, for the lines of a chart, which only colour tells apart: those whose colour is taken get a free one. */
 export function paletteOf(services: string[]): typeof hue {
   const owners = new Map([...services].sort().map((service) => [colourOf(service), service]));
   const free = [...Array(COLOURS).keys()].filter((index) => !owners.has(index));

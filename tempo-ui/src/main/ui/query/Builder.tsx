@@ -17,6 +17,7 @@ import {
   queryOf,
   splitExclusion,
   TRACE_FAILED,
+  withWordsAnywhere,
   type Condition,
 } from './conditions';
 import { stagesOf, written } from './stages';
@@ -28,6 +29,8 @@ interface Props {
   query: string;
   /** Whether a page has made the query, so that its conditions mean little to the user. */
   isLabelled: boolean;
+  /** Whether the query field has the conditions in plain words, so that chips would repeat them. */
+  isTyped: boolean;
   /** Whether the filters that are not set are behind a button on wide screens too. */
   isFolded: boolean;
   range: () => Range;
@@ -42,7 +45,7 @@ const OUTCOMES = ['failed', 'refused', 'cancelled', 'ok'].map((word) => `"${word
  * Edits a query that is a list of conditions. Four common ones have a field, which stays in its place when it is set.
  * The others follow as chips.
  */
-export function Builder({ query, isLabelled, isFolded, range, onRun }: Props) {
+export function Builder({ query, isLabelled, isTyped, isFolded, range, onRun }: Props) {
   const [open, setOpen] = useState(false);
   const stages = stagesOf(query);
   const { stage, excluded, rest } = splitExclusion(stages.spans);
@@ -53,7 +56,10 @@ export function Builder({ query, isLabelled, isFolded, range, onRun }: Props) {
   const run = (spans: string) => onRun(written({ ...stages, spans }));
   const replace = (old: Condition | undefined, ...next: Condition[]) =>
     run(
-      afterExclusion(stage, old ? conditions.flatMap((one) => (one === old ? next : one)) : [...conditions, ...next]),
+      afterExclusion(
+        stage,
+        old ? conditions.flatMap((one) => (one === old ? next : one)) : [...withWordsAnywhere(conditions), ...next],
+      ),
     );
   const find = (operator: string, ...fields: string[]) =>
     conditions.find((one) => one.operator === operator && fields.includes(one.field) && one.value !== 'nil');
@@ -61,7 +67,9 @@ export function Builder({ query, isLabelled, isFolded, range, onRun }: Props) {
   const operation = find('=', 'name', OPERATION);
   const outcome = find('=', FAILED.field, TRACE_FAILED.field);
   const duration = find('>=', 'duration', 'trace:duration');
-  const others = conditions.filter((one) => !isLabelled && ![service, operation, outcome, duration].includes(one));
+  const others = conditions.filter(
+    (one) => !isLabelled && !isTyped && ![service, operation, outcome, duration].includes(one),
+  );
   const filter = (label: string, set: Condition | undefined, control: ComponentChildren) => (
     <span class={set ? 'filter chip' : 'filter'}>
       <label>
@@ -77,7 +85,7 @@ export function Builder({ query, isLabelled, isFolded, range, onRun }: Props) {
       set,
       <ValueField
         value={set ? plain(set.value) : ''}
-        load={() => fieldValues(field, queryOf(conditions.filter((one) => one !== set)), range())}
+        load={() => fieldValues(field, queryOf(conditions.filter((one) => one !== set && !one.anywhere)), range())}
         onSet={(value) => replace(set, { field, operator: '=', value })}
       />,
     );
@@ -127,9 +135,13 @@ export function Builder({ query, isLabelled, isFolded, range, onRun }: Props) {
           }}
         />,
       )}
-      {excluded && chip(`without ${excluded}`, () => run(rest))}
+      {excluded && !isTyped && chip(`without ${excluded}`, () => run(rest))}
       {others.map((one) => chip(conditionText(one), () => replace(one)))}
-      <NewCondition query={rest} range={range} onAdd={(added) => replace(undefined, added)} />
+      <NewCondition
+        query={queryOf(conditions.filter((one) => !one.anywhere))}
+        range={range}
+        onAdd={(added) => replace(undefined, added)}
+      />
     </div>
   );
 }

@@ -24,6 +24,9 @@ import { withWordsFunction } from './words';
 
 const Library = later(() => import('./Library').then((menu) => menu.Library));
 
+/** This note only repeats the query field. */
+const RESTATES_NEGATION = /^Traces that have a span with /;
+
 interface Props {
   view: View;
   action: string;
@@ -135,6 +138,7 @@ export function QueryBar({ view, action, failure, onAgain }: Props) {
         {(!mistake || filterOf(query)) && (
           <Builder
             isLabelled={isChip}
+            isTyped={isPlain(text)}
             isFolded={action !== 'Search'}
             query={draft && filterOf(draft) ? draft : query}
             range={range}
@@ -142,13 +146,15 @@ export function QueryBar({ view, action, failure, onAgain }: Props) {
           />
         )}
         {text !== query && (
-          <code class="translation" title={visible(query)}>
-            {visible(query)}
-          </code>
+          <details class="translation">
+            <summary>TraceQL</summary>
+            <code>{visible(query)}</code>
+          </details>
         )}
       </section>
       <Working />
-      {meant?.query === query && meant.notes.map((note) => <p class="note">{visible(note)}</p>)}
+      {meant?.query === query &&
+        meant.notes.filter((note) => !RESTATES_NEGATION.test(note)).map((note) => <p class="note">{visible(note)}</p>)}
       <ClockNote />
       {notInterpreted !== undefined && <Problem failure={notInterpreted} />}
       {notes.map((text) => (

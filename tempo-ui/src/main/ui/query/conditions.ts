@@ -6,6 +6,8 @@ export interface Condition {
   field: string;
   operator: string;
   value: string;
+  /** For words: whether any span of the trace may have them, and not only the one that meets the other conditions. */
+  anywhere?: boolean;
 }
 
 export const FAILED: Condition = { field: 'span:outcome', operator: '=', value: '"failed"' };
@@ -41,8 +43,24 @@ const SAME: Record<string, string> = {
   'span:kind': 'kind',
 };
 
-/** The conditions of a query that is one `{ a && b }`; undefined for any other. */
+/** The stage with which the server keeps all spans of the traces that have some typed words. */
+const WORDS_ANYWHERE = /^\(\{ (words\((?:"(?:[^"\\]|\\.)*"|`[^`]*`)\)) \} && \{ \}\)\s*\|\s*(?=[{(])/;
+
+export function isWords({ field, value }: Condition): boolean {
+  return !field && value.startsWith('words(');
+}
+
+/** Lets the words of a query that has nothing else match anywhere in the trace, also once conditions are added. */
+export function withWordsAnywhere(conditions: Condition[]): Condition[] {
+  return conditions.length === 1 && isWords(conditions[0]!) ? [{ ...conditions[0]!, anywhere: true }] : conditions;
+}
+
+/** The conditions of a query that is one `{ a && b }`, perhaps after words; undefined for any other. */
 export function conditionsOf(query: string): Condition[] | undefined {
+  const [stage, words] = WORDS_ANYWHERE.exec(query) ?? [];
+  if (stage) {
+    return conditionsOf(query.slice(stage.length))?.concat({ field: '', operator: '', value: words!, anywhere: true });
+  }
   const tokens = wordsOf(query);
   if (tokens.length === 0) {
     return [];
@@ -88,6 +106,10 @@ export function conditionText({ field, operator, value }: Condition): string {
 }
 
 export function queryOf(conditions: Condition[]): string {
+  const words = conditions.findLast(({ anywhere }) => anywhere);
+  if (words && conditions.length > 1) {
+    return `({ ${words.value} } && { }) | ${queryOf(conditions.filter((one) => one !== words))}`;
+  }
   return conditions.length === 0 ? '' : `{ ${conditions.map(conditionText).join(' && ')} }`;
 }
 
@@ -97,7 +119,7 @@ export function filterOf(query: string): Condition[] | undefined {
 }
 
 /** The stage with which the server leaves out whole traces for a typed negation. It keeps all spans of the others. */
-const EXCLUSION = /^(\(\{ ([^]+?) \} && \{ \}\) !> \(\(\{ \2 \} && \{ \}\) !< \{ !\(\2\) \}\))(?:\s*\|\s*(?=\{)|$)/;
+const EXCLUSION = /^(\(\{ ([^]+?) \} && \{ \}\) !> \(\(\{ \2 \} && \{ \}\) !< \{ !\(\2\) \}\))(?:\s*\|\s*(?=[{(])|$)/;
 
 /** Splits a span filter into that stage, the condition of the traces that it leaves out, and the rest. */
 export function splitExclusion(spans: string): { stage?: string; excluded?: string; rest: string } {

@@ -10,6 +10,14 @@ export function marksFor(query: string): string | undefined {
   const conditions = (filterOf(query) ?? []).filter(
     (one) => !wordsOf(conditionText(one)).some(({ text }) => OF_TRACE.test(text)),
   );
+  if (conditions.some(({ anywhere }) => anywhere)) {
+    const own = conditions
+      .filter(({ anywhere }) => !anywhere)
+      .map(conditionText)
+      .join(' && ');
+    const words = conditions.filter(({ anywhere }) => anywhere).map((one) => withAnyWord(one).value);
+    return `{ ${[...(own ? [`(${own})`] : []), ...words].join(' || ')} }`;
+  }
   // Failed spans are marked anyway.
   return conditions.every(isFailure) ? undefined : queryOf(conditions.map(withAnyWord));
 }

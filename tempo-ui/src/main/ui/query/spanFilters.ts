@@ -1,6 +1,6 @@
 import { occupied, seriesOf, stepOf, type MetricsAnswer, type Series } from '../api/metrics';
 import type { Range } from '../state/range';
-import { conditionsOf, narrowed, splitExclusion } from './conditions';
+import { conditionsOf, narrowed, queryOf, splitExclusion } from './conditions';
 import { stagesOf } from './stages';
 import { tokenize } from './tokens';
 
@@ -30,30 +30,30 @@ export function inTracesOf(query: string, expression: string): string {
   if (/^\{\s*\}$/.test(spans) || spans === filter) {
     return filter;
   }
+  const conditions = conditionsOf(spans) ?? [];
+  const words = conditions.filter(({ anywhere }) => anywhere);
+  if (words.length > 0) {
+    const parts = [...words.map((one) => [one]), conditions.filter(({ anywhere }) => !anywhere)];
+    return `(${[...parts.map(queryOf).filter(Boolean), filter].join(' && ')}) | ${filter}`;
+  }
   return hasPipe(spans) ? `${spans} | ${filter}` : `(${spans} && ${filter}) | ${filter}`;
 }
 
 /** Whether a query leaves open which of a service's spans are meant. */
 export function leavesSpansOpen(query: string): boolean {
   return (
-    conditionsOf(splitExclusion(selecting(query)).rest)?.every(({ field }) =>
-      /^(resource\.|span:service$|status$|span:outcome$|duration$)/.test(field),
+    conditionsOf(splitExclusion(selecting(query)).rest)?.every(
+      ({ field, anywhere }) => anywhere || /^(resource\.|span:service$|status$|span:outcome$|duration$)/.test(field),
     ) ?? false
   );
 }
 
 const SHORTEST_SECONDS = 60;
 
-/** The number of a filter's spans in a range, and the part of the range that has them, if that is under a quarter. */
-export async function filledPart(
-  spans: string,
-  range: Range,
-  signal: AbortSignal,
-): Promise<{ part?: Range; spans: number }> {
+/** The part of a range that has a filter's spans, if that is under a quarter. */
+export async function filledPart(spans: string, range: Range, signal: AbortSignal): Promise<Range | undefined> {
   const query = `${spans} | count_over_time() with (exemplars=false, sample=true)`;
-  const { range: fitted, series } = await fittedSeries(range, (part) => seriesOf(query, part, signal));
-  const counts = series.flatMap(({ samples = [] }) => samples);
-  return { part: partOf(range, fitted), spans: counts.reduce((sum, { value = 0 }) => sum + Number(value), 0) };
+  return partOf(range, (await fittedSeries(range, (part) => seriesOf(query, part, signal))).range);
 }
 
 /** A fitted range, unless it is the one that was asked for. */

@@ -1,5 +1,5 @@
 import { fieldName } from '../api/fields';
-import { conditionText, filterOf, queryOf, splitExclusion, type Condition } from './conditions';
+import { conditionText, filterOf, queryOf, splitExclusion, withWordsAnywhere, type Condition } from './conditions';
 import { stagesOf, written } from './stages';
 import { withoutComments, wordsOf } from './tokens';
 import { plain } from './words';
@@ -80,7 +80,7 @@ export function withTracesOf(query: string, other: string): string {
   const { stage, rest } = splitExclusion(other);
   const wanted = [stages.spans, rest].filter((spans) => !/^(\{\s*\})?$/.test(spans));
   const both = wanted.every((spans) => filterOf(spans))
-    ? queryOf(wanted.flatMap((spans) => filterOf(spans)!))
+    ? queryOf(wanted.flatMap((spans) => withWordsAnywhere(filterOf(spans)!)))
     : wanted.length > 1
       ? wanted.map((spans) => `(${spans})`).join(' && ')
       : wanted[0];
@@ -99,7 +99,10 @@ export function retyped(typed: string, before: string, after: string): string | 
   }
   const lacking = (some: Condition[], others: Condition[]) =>
     some.filter((one) => !others.some((other) => conditionText(other) === conditionText(one))).map(asTyped);
-  const removed = lacking(old, next).reduce((text, one) => text.replace(` ${one} `, ' '), ` ${typed} `);
+  const removed = lacking(old, next).reduce(
+    (text, one) => text.replace(` ${one} `, ' ').replace(` ${one.replace('=', ':')} `, ' '),
+    ` ${typed} `,
+  );
   return [removed.trim(), ...lacking(next, old)].join(' ').trim();
 }
 

@@ -1,10 +1,11 @@
 import { useState } from 'preact/hooks';
 
+import type { Runs } from '../../api/changes';
 import type { Incident } from '../../api/incidents';
 import type { Release } from '../../api/releases';
 import { interpret } from '../../api/text';
 import { visible } from '../../api/values';
-import { duration, time } from '../../parts/format';
+import { count, duration, time } from '../../parts/format';
 import { comparing, INCIDENT_KINDS, periodOf } from '../../parts/incidents';
 import { Problem } from '../../parts/Parts';
 import { FAILED_REQUESTS } from '../../query/conditions';
@@ -13,7 +14,6 @@ import { selecting } from '../../query/spanFilters';
 import { useAnswer, type Answer } from '../../state/answer';
 import { latestOf, type Range } from '../../state/range';
 import { change, show, type View } from '../../state/url';
-import type { Restart } from './runs';
 import { slowestFilter } from './slowest';
 
 const BASELINES: Record<Against, string> = {
@@ -37,19 +37,19 @@ export function SideChoice({
   range,
   releases,
   incidents,
-  restart,
+  runs,
 }: {
   view: View;
   range: Range;
   releases: Answer<Release[] | undefined>;
   incidents: Incident[];
-  restart: Restart | undefined;
+  runs: Runs | undefined;
 }) {
   const against = againstOf(view);
   const { q, since, start, end } = view;
   return (
     <div class="side-choice">
-      {isEarlierTime(against) && <Times view={view} range={range} incidents={incidents} restart={restart} />}
+      {isEarlierTime(against) && <Times view={view} range={range} incidents={incidents} runs={runs} />}
       {against === 'rest' && <Selection view={view} range={range} />}
       {against === 'version' && releases.failure !== undefined && <Problem failure={releases.failure} />}
       {against === 'version' && releases.value && <Versions view={view} releases={releases.value} />}
@@ -60,50 +60,48 @@ export function SideChoice({
           onChange={(event) => show({ p: 'changes', q, since, start, end, against: event.currentTarget.value })}
         >
           {Object.entries(BASELINES).map(([name, text]) => (
-            <option value={name}>{name === 'before' && isOfRuns(view, restart) ? 'the previous run' : text}</option>
+            <option value={name}>{name === 'before' && isOfRuns(view, runs) ? 'the previous run' : text}</option>
           ))}
         </select>
       </label>
+      {isOfRuns(view, runs) && runs!.skippedRuns > 0 && (
+        <span class="hint">{`Skipped ${count(runs!.skippedRuns, 'run')} with only jobs.`}</span>
+      )}
       {isEarlierTime(against) && <span class="hint">Drag over the chart to choose another time.</span>}
     </div>
   );
 }
 
 /** The parameters that compare the last run of a service with the one before. */
-export function comparingRuns({ previous, last }: Restart, { end }: Range): View {
-  const [selstart, selend, basestart, baseend] = [
-    last,
-    Math.max(end, last + 1),
-    Math.min(previous, last - 2),
-    last - 1,
-  ].map(String);
+export function comparingRuns({ start, end, baselineStart, baselineEnd }: Runs): View {
+  const [selstart, selend, basestart, baseend] = [start, end, baselineStart, baselineEnd].map(String);
   return { against: 'before', selstart, selend, basestart, baseend, runs: 'true' };
 }
 
-function isOfRuns({ selstart, basestart }: View, restart: Restart | undefined): boolean {
-  return restart !== undefined && basestart !== undefined && selstart === String(restart.last);
+function isOfRuns({ selstart, basestart }: View, runs: Runs | undefined): boolean {
+  return runs !== undefined && basestart !== undefined && selstart === String(runs.start);
 }
 
 function Times({
   view,
   range,
   incidents,
-  restart,
+  runs,
 }: {
   view: View;
   range: Range;
   incidents: Incident[];
-  restart: Restart | undefined;
+  runs: Runs | undefined;
 }) {
   const against = againstOf(view);
   const now = against === 'before' ? latestOf(range) : range;
   const latest = `The last ${duration(1e9 * (now.end - now.start))}`;
   const choices: { text: string; to: View }[] = [
-    ...(restart
+    ...(runs
       ? [
           {
-            text: `The last run of ${restart.service}, since ${time(1000 * restart.last)}`,
-            to: comparingRuns(restart, range),
+            text: `The newest run of ${runs.service}, since ${time(1000 * runs.start)}`,
+            to: comparingRuns(runs),
           },
         ]
       : []),

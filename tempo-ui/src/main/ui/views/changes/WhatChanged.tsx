@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
-import { changesOf, type SideFigures } from '../../api/changes';
+import { changesOf, lastRunsOf, type Runs, type SideFigures } from '../../api/changes';
 import { incidentsOf } from '../../api/incidents';
 import { useSettled } from '../../api/settled';
 import { about, amount, count, duration } from '../../parts/format';
@@ -10,21 +10,18 @@ import { useReleases } from '../../parts/ReleaseMarks';
 import { QueryBar } from '../../query/QueryBar';
 import { againstOf, asksForErrors, sidesOf } from '../../query/sides';
 import { filledPart, selecting } from '../../query/spanFilters';
-import { useAnswer } from '../../state/answer';
+import { useAnswer, type Answer } from '../../state/answer';
 import { byClock, useTicks } from '../../state/clock';
 import { rangeOf, type Range } from '../../state/range';
 import { useView, type View } from '../../state/url';
 import { CANCELLED } from '../../state/work';
 import { CallTree } from './CallTree';
+import { ChangedErrors } from './ChangedErrors';
 import { DifferingAttributes } from './DifferingAttributes';
 import { Findings } from './Findings';
-import { lastRestart, type Restart } from './runs';
 import { comparingRuns, parametersOf, SideChoice } from './SideChoice';
 import { SidesChart } from './SidesChart';
 import { isComparable, useAttributes } from './useAttributes';
-
-/** Runs of an application are looked for only among so few spans. */
-const FEW_SPANS = 50_000;
 
 /** How two sets of traces differ: in words, by attribute, and call by call. */
 export function WhatChanged() {
@@ -39,17 +36,7 @@ export function WhatChanged() {
       fits && whole ? filledPart(selecting(view.q ?? ''), whole, signal).catch(() => undefined) : undefined,
     [fits && view.q, fits, whole],
   );
-  // Unlike the rest, this is not repeated when the clock moves the range.
-  const looksForRuns = fits && filled.value !== undefined && filled.value.spans <= FEW_SPANS;
-  const runs = useMemo(() => ({}), [looksForRuns, view.q, view.since, view.tenant, again]);
-  const found = useAnswer(
-    async (signal) => ({
-      runs,
-      restart: looksForRuns ? await lastRestart(view.q ?? '', asked, signal).catch(() => undefined) : undefined,
-    }),
-    [runs],
-  );
-  const isFitting = fits && (filled.running || (found.value?.runs !== runs && found.failure === undefined));
+  const runs = useRuns(view, asked, again);
   useEffect(() => {
     document.title = 'What changed – tempo';
   }, []);
@@ -59,9 +46,9 @@ export function WhatChanged() {
       {whole ? (
         <Comparison
           address={view}
-          range={(fits && filled.value?.part) || whole}
-          restart={found.value?.restart}
-          isFitting={isFitting}
+          range={(fits && filled.value) || whole}
+          lastRuns={runs}
+          isFitting={fits && filled.running}
         />
       ) : (
         <Loading text="Comparing …" />
@@ -70,15 +57,33 @@ export function WhatChanged() {
   );
 }
 
+/** The last two runs in a range. They follow the clock only if there were any, which spares a busy server. */
+function useRuns(view: View, range: Range, again: number): Answer<Runs | undefined> {
+  const isWanted = againstOf(view) === 'before';
+  const request = useMemo(() => ({}), [isWanted, view.q, view.since, view.start, view.end, view.tenant, again]);
+  const { value, failure } = useAnswer(
+    async (signal): Promise<{ request: object; runs?: Runs }> => {
+      const hadNone = value?.request === request && !value.runs;
+      return {
+        request,
+        runs: isWanted && !hadNone ? await lastRunsOf(selecting(view.q ?? ''), range, signal) : undefined,
+      };
+    },
+    [request, range],
+  );
+  const isCurrent = value?.request === request;
+  return { value: isCurrent ? value.runs : undefined, failure, running: !isCurrent && failure === undefined };
+}
+
 function Comparison({
   address,
   range,
-  restart,
+  lastRuns,
   isFitting,
 }: {
   address: View;
   range: Range;
-  restart: Restart | undefined;
+  lastRuns: Answer<Runs | undefined>;
   isFitting: boolean;
 }) {
   const against = againstOf(address);
@@ -86,7 +91,8 @@ function Comparison({
   const query = selecting(address.q ?? '');
   // Until the user chooses, the last run of an application or else the newest incident is compared; or of versions, those of the newest release.
   const isUnchosen = against === 'before' && !address.against && !address.selstart;
-  const opensOnIncident = isUnchosen && !restart;
+  const runs = lastRuns.value;
+  const opensOnIncident = isUnchosen && !runs;
   const found = useAnswer(
     async (signal) =>
       against === 'before'
@@ -100,14 +106,16 @@ function Comparison({
       ? { ...address, ...parametersOf(releases.value?.[0]) }
       : opensOnIncident && incidents[0]
         ? { ...address, ...comparing(incidents[0]) }
-        : isUnchosen && restart
-          ? { ...address, ...comparingRuns(restart, range) }
+        : isUnchosen && runs
+          ? { ...address, ...comparingRuns(runs) }
           : address;
   // The first render of another query or range still has the incidents of the last one, which must not be compared.
   const isByClock = useMemo(byClock, [query, range]);
   const isOutdated = found.value !== undefined && (found.value.query !== query || found.value.range !== range);
-  const isSearching = found.running || (isOutdated && !isByClock);
-  const waits = (isFitting && !view.basestart) || (opensOnIncident && (isSearching || found.failure === CANCELLED));
+  const isSearching = lastRuns.running || found.running || (isOutdated && !isByClock);
+  const waits =
+    (isFitting && !view.basestart) ||
+    (opensOnIncident && (isSearching || [found.failure, lastRuns.failure].includes(CANCELLED)));
   // When the clock moves the range, the comparison follows once its incidents are known.
   const compared = (opensOnIncident && found.value?.range) || range;
   const sides = waits ? undefined : sidesOf(view, compared);
@@ -131,12 +139,16 @@ function Comparison({
     incident ? isElsewhere(a) - isElsewhere(b) : 0,
   );
   const hasBothSides = value && isComparable(value.changes);
+  const errors = value?.changes.errors?.filter(({ inFindings }) => !inFindings) ?? [];
+  const isUnchanged =
+    hasBothSides && errors.length === 0 && !value.changes.current.empty && !value.changes.baseline.empty;
   // Whoever asks what sets some errors apart knows the errors already, and the findings would only repeat them.
   const leadsWithAttributes = against === 'rest' && asksForErrors(query);
   const attributes = hasBothSides && <DifferingAttributes {...value} failure={loaded.failure} view={view} />;
   return (
     <>
-      <SideChoice view={view} range={range} releases={releases} incidents={incidents} restart={restart} />
+      <SideChoice view={view} range={range} releases={releases} incidents={incidents} runs={runs} />
+      {lastRuns.failure !== undefined && value && <Problem failure={lastRuns.failure} part="Not checked for runs" />}
       {found.failure !== undefined && failure === undefined && (
         <Problem failure={found.failure} part="Not checked for incidents" />
       )}
@@ -151,9 +163,10 @@ function Comparison({
             <SideSummary look="others" name="Baseline" figures={value.changes.baseline} />
           </div>
           {leadsWithAttributes && attributes}
-          {(hasBothSides || value.changes.findings.length > 0) && (
+          {(isUnchanged || findings.length > 0) && (
             <Findings changes={{ ...value.changes, findings }} sides={value.sides} />
           )}
+          <ChangedErrors errors={errors} sides={value.sides} />
           {loaded.running && !leadsWithAttributes && findings.length > 0 && (
             <p class="hint older">Looking for what these calls have in common …</p>
           )}
@@ -180,7 +193,7 @@ function Comparison({
 function SideSummary({
   look,
   name,
-  figures: { sample, failedShare, medianMs, p95Ms },
+  figures: { sample, failedShare, medianMs, p95Ms, empty },
 }: {
   look: string;
   name: string;
@@ -191,7 +204,7 @@ function SideSummary({
       <i class={look} />
       <span>
         <b>{name}</b>{' '}
-        {sample.traces === 0
+        {empty || sample.traces === 0
           ? 'no requests'
           : `${amount(failedShare, 'share')} failed of ${about(sample.sampled, count(sample.total, 'request'))} · median ${duration(1e6 * medianMs)} · p95 ${duration(1e6 * p95Ms)}`}
       </span>

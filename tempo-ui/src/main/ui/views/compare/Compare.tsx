@@ -3,14 +3,13 @@ import { useEffect, useMemo } from 'preact/hooks';
 
 import type { Diagnosis } from '../../api/cause';
 import { visible } from '../../api/values';
-import { Palette, paletteOf } from '../../parts/colour';
 import { count, duration, shortened, signed, time } from '../../parts/format';
 import { Operation, Problem, Service } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
 import { change, linkTo, useView } from '../../state/url';
 import { changeOf, type Change, type Comparison } from '../../trace/comparison';
 import { frameworkSpansIn } from '../../trace/framework';
-import { after, idOf, nameOf, placeOf, serviceOf, servicesIn, type Trace } from '../../trace/model';
+import { after, idOf, nameOf, placeOf, serviceOf, type Trace } from '../../trace/model';
 import { OpenTrace } from '../../trace/openTrace';
 import { foldingOf, foldingText, revealing, rowsOf, turned } from '../../trace/rows';
 import { typicalFor, type Typical } from '../../trace/typical';
@@ -48,12 +47,8 @@ export function Compare() {
   }, []);
   const problem = failure ?? noneTypical ?? first.failure ?? both.failure;
   const missing = [first.value, second].find((one) => one?.trace.count === 0);
-  const palette = useMemo(
-    () => paletteOf([first.value, second].flatMap((one) => (one ? servicesIn(one.trace) : []))),
-    [first.value, second],
-  );
   return (
-    <Palette.Provider value={palette}>
+    <>
       <section class="heading compare">
         <h1>Compare</h1>
         <Side name="a" open={first.value}>
@@ -83,7 +78,7 @@ export function Compare() {
           )}
         </>
       )}
-    </Palette.Provider>
+    </>
   );
 }
 

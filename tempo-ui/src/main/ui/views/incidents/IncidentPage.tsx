@@ -1,12 +1,9 @@
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 
 import { askDiagnosis } from '../../api/diagnosis';
-import { incidentsOf, type Incident, type IncidentChart, type Incidents } from '../../api/incidents';
-import type { Unit } from '../../api/metrics';
-import { search as searchTraces, type SearchAnswer } from '../../api/search';
+import { incidentsOf, type Incident, type Incidents } from '../../api/incidents';
 import { visible } from '../../api/values';
-import { Chart } from '../../parts/Chart';
-import { factsOf, figureOf, Title, titleOf } from '../../parts/IncidentCard';
+import { titleOf } from '../../parts/IncidentCard';
 import { changesLink, periodOf, rangeOfIncident } from '../../parts/incidents';
 import { Loading, Problem, Warnings } from '../../parts/Parts';
 import { serviceLink } from '../../parts/services';
@@ -14,26 +11,15 @@ import { stagesOf } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
 import { pause } from '../../state/clock';
 import type { Range } from '../../state/range';
-import { addressOf, linkTo, show, type View } from '../../state/url';
-import { ErrorDetails } from '../errors/ErrorDetails';
+import { addressOf, linkTo, type View } from '../../state/url';
 import { newestFirst, Results } from '../search/Results';
-import { withKnown } from '../search/useSearch';
+import { Figure, newestTraces, rangeOfTraces, RootCause, Summary } from './IncidentParts';
 
 const AGAIN_MILLIS = 30_000;
 /** The page keeps loading for this long after the end, since the fault may return. */
 const WATCHED_MILLIS = 15 * 60_000;
 /** An alert fires for up to so long. */
 const DAY_MILLIS = 24 * 3_600_000;
-const TRACES = 20;
-/** A silence has no traces of its own, so those of so many seconds before it are listed. */
-const BEFORE_SILENCE = 900;
-
-const UNITS: Record<IncidentChart['unit'], [Unit, factor: number]> = {
-  share: ['share', 1],
-  ms: ['seconds', 0.001],
-  calls: ['count', 1],
-  perMinute: ['count', 1],
-};
 
 function incidentWithId(id: string, q: string, signal: AbortSignal): Promise<Incidents> {
   return askDiagnosis(`api/incidents/${encodeURIComponent(id)}`, { q, attributes: 'false', chart: 'true' }, signal);
@@ -63,7 +49,7 @@ export function IncidentPage({ view }: { view: View }) {
   if (!incident) {
     return failure === undefined ? <Loading text="Looking for the incident …" /> : <Problem failure={failure} />;
   }
-  const { cause, example, severity, service } = incident;
+  const { cause, example, service } = incident;
   const range = rangeOfIncident(incident, incident.chart!.startUnixMs / 1000);
   const during = { start: String(range.start), end: String(range.end) };
   // A link to one of many equal calls would unfold them all.
@@ -71,17 +57,11 @@ export function IncidentPage({ view }: { view: View }) {
   return (
     <article class="incident-page">
       <header>
-        <h2>
-          <small class={`severity ${severity}`}>{severity}</small> <Title incident={incident} />
-        </h2>
-        <p class="hint">{visible(factsOf(incident).join(' · '))}</p>
-        {!incident.ongoing && Date.now() - incident.endUnixMs < DAY_MILLIS && (
-          <Recurrence incident={incident} view={view} />
-        )}
-        <p>{visible(`${incident.harm} · ${figureOf(incident)}`)}</p>
-        {incident.consequences.map((text) => (
-          <p class="hint">{visible(text)}</p>
-        ))}
+        <Summary incident={incident}>
+          {!incident.ongoing && Date.now() - incident.endUnixMs < DAY_MILLIS && (
+            <Recurrence incident={incident} view={view} />
+          )}
+        </Summary>
         <p class="hint">
           {service && (
             <>
@@ -99,16 +79,30 @@ export function IncidentPage({ view }: { view: View }) {
             </>
           )}
         </p>
+        <DownloadReport incident={incident} range={range} warnings={value.warnings} />
       </header>
       <Warnings texts={value.warnings} />
       <Figure incident={incident} />
-      {cause && (
-        <section class="open-incident" aria-label="Root cause">
-          <ErrorDetails id={cause.group} example={example ?? undefined} query="" range={range} view={during} />
-        </section>
-      )}
+      <RootCause incident={incident} range={range} />
       <Traces incident={incident} during={range} />
     </article>
+  );
+}
+
+function DownloadReport({ incident, range, warnings }: { incident: Incident; range: Range; warnings: string[] }) {
+  const [clicks, setClicks] = useState(0);
+  const { running, failure } = useAnswer(
+    async (signal) => clicks > 0 && (await import('./Report')).saveReport(incident, range, warnings, signal),
+    [clicks],
+  );
+  const isRunning = running && clicks > 0;
+  return (
+    <>
+      <button type="button" class="download-report" disabled={isRunning} onClick={() => setClicks(clicks + 1)}>
+        {isRunning ? 'Preparing the report …' : 'Download report'}
+      </button>
+      {failure !== undefined && <Problem failure={failure} part="No report" />}
+    </>
   );
 }
 
@@ -134,43 +128,12 @@ function Recurrence({ incident, view }: { incident: Incident; view: View }) {
   ) : null;
 }
 
-function Figure({ incident: { chart, cause, affectedQuery, service, release } }: { incident: Incident }) {
-  const { title, startUnixMs, stepMs, values } = chart!;
-  const [unit, factor] = UNITS[chart!.unit];
-  const range = useMemo(
-    () => ({ start: startUnixMs / 1000, end: (startUnixMs + values.length * stepMs) / 1000 }),
-    [chart],
-  );
-  const samples = values.flatMap((value, i) =>
-    value === null ? [] : [{ timestampMs: String(startUnixMs + (i + 1) * stepMs), value: value * factor }],
-  );
-  return (
-    <Chart
-      series={[{ samples }]}
-      range={range}
-      unit={unit}
-      title={visible(title)}
-      bad={cause !== null}
-      height={160}
-      releases={release ? [{ ...release, service, at: release.startUnixMs / 1000 }] : []}
-      onZoom={({ start, end }) => show({ q: affectedQuery, start: String(start), end: String(end) })}
-    />
-  );
-}
-
 function Traces({ incident, during }: { incident: Incident; during: Range }) {
   const isSilence = incident.kind === 'fewer_calls';
-  const range = isSilence ? { start: during.start - BEFORE_SILENCE, end: during.end } : during;
+  const range = rangeOfTraces(incident, during);
   const search = { q: incident.affectedQuery, start: String(range.start), end: String(range.end) };
   const { value: found, failure } = useAnswer(
-    async (signal) => {
-      const query = withKnown(`${search.q} with (most_recent=true)`);
-      let last: SearchAnswer = {};
-      for await (const soFar of searchTraces({ query, range, limit: TRACES }, signal)) {
-        last = soFar;
-      }
-      return last;
-    },
+    (signal) => newestTraces(incident, during, signal),
     [search.q, range.start, range.end],
     { inBackground: true },
   );

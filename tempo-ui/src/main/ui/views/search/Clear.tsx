@@ -17,12 +17,12 @@ export function Clear() {
   const [isOpen, setOpen] = useState(false);
   const { value: settings } = useAnswer(serverSettings, [tenant], { inBackground: true });
   return settings?.clear && LOOPBACK.test(location.hostname) ? (
-    <>
+    <div class="delete-all">
       <button type="button" class="quiet" onClick={() => setOpen(true)}>
         Delete all traces
       </button>
       {isOpen && <Confirmation tenant={tenant} onClose={() => setOpen(false)} />}
-    </>
+    </div>
   ) : null;
 }
 

@@ -1,12 +1,20 @@
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 
-import { NO_ROOT, requestOf, type FoundTrace } from '../../api/search';
+import { NO_ROOT, requestOf, type FoundSpan, type FoundTrace } from '../../api/search';
 import { textAt, textOf, visible } from '../../api/values';
 import { Failure, outcomeLabel } from '../../parts/Failure';
 import { count, duration, isToday, shortened, time } from '../../parts/format';
 import { Service } from '../../parts/Parts';
-import { conditionsOf, filterOf, FULL_SERVICE, isFailure, splitExclusion, wantsTraces } from '../../query/conditions';
+import {
+  conditionsOf,
+  filterOf,
+  FULL_SERVICE,
+  isFailure,
+  isWords,
+  splitExclusion,
+  wantsTraces,
+} from '../../query/conditions';
 import { marksFor } from '../../query/marks';
 import { stagesOf } from '../../query/stages';
 import { linkTo, type View } from '../../state/url';
@@ -238,7 +246,7 @@ function Row({ trace, service, longest, runs, view }: RowProps) {
           </span>
         )}
         {runs !== undefined && <span class="runs">{`job · ${count(runs, 'run')}`}</span>}
-        {runs === undefined && isArriving(trace) && (
+        {runs === undefined && trace.rootServiceName === NO_ROOT && isArriving(trace) && (
           <em class="arriving" title="Applications send their spans every few seconds, so some may still be missing">
             still arriving
           </em>
@@ -273,17 +281,25 @@ function Matches({ trace, view }: { trace: FoundTrace; view: View }) {
     .filter(({ operator }) => operator === '=')
     .map(({ field }) => keyOf(field));
   const known = ['name', 'service.name', 'status', 'nestedSetParent', ...columns, ...equal];
+  const { name, path = '' } = requestOf(trace);
+  const isRoot = (span: FoundSpan) =>
+    span.name === trace.rootTraceName && textAt(span.attributes, 'service.name') === trace.rootServiceName;
+  // How many spans have a word is of no interest.
+  const isOfWords = conditionsOf(splitExclusion(stagesOf(view.q ?? '').spans).rest)?.every(isWords);
+  const isInRow = (value: string) => [path, name, ...name.split(' ')].includes(value);
   // A single span without values says nothing new if the lines above show it: as the trace, or as its cause.
-  const repeats = ({ spans: [span] = [], matched = 0, attributes = [] }: NonNullable<FoundTrace['spanSets']>[number]) =>
+  const repeats = ({ spans = [], matched = 0, attributes = [] }: NonNullable<FoundTrace['spanSets']>[number]) =>
     columns.length === 0 &&
-    matched === 1 &&
+    (matched === 1 || isOfWords) &&
     attributes.length === 0 &&
-    span !== undefined &&
-    (span.spanID === trace.cause?.spanID
-      ? (span.attributes ?? []).every(({ key }) => known.includes(key) || OF_ERROR.test(key))
-      : (span.attributes ?? []).every(({ key }) => known.includes(key)) &&
-        span.name === trace.rootTraceName &&
-        textAt(span.attributes, 'service.name') === trace.rootServiceName);
+    spans.some((span) =>
+      span.spanID === trace.cause?.spanID
+        ? (span.attributes ?? []).every(({ key }) => known.includes(key) || OF_ERROR.test(key))
+        : isRoot(span) &&
+          (span.attributes ?? []).every(({ key, value }) => known.includes(key) || isInRow(textOf(value))),
+    );
+  const showsOnlyValues = (span: FoundSpan) =>
+    isOfWords && columns.length === 0 && isRoot(span) && span.attributes?.some(({ key }) => !known.includes(key));
   return (trace.spanSets ?? [])
     .filter((one) => !repeats(one))
     .map(({ spans = [], matched = 0, attributes = [] }) => (
@@ -302,11 +318,15 @@ function Matches({ trace, view }: { trace: FoundTrace; view: View }) {
               class={textAt(span.attributes, 'status') === 'error' ? 'wrong' : undefined}
             >
               <span class="what">
-                <Service name={textAt(span.attributes, 'service.name') || 'unnamed'} />
-                <span>{visible(span.name ?? span.spanID)}</span>
-                <span class="took">{duration(Number(span.durationNanos ?? 0))}</span>
-                {i === shown.length - 1 && matched > shown.length && (
-                  <span class="took more">{`and ${(matched - shown.length).toLocaleString('en')} more`}</span>
+                {!showsOnlyValues(span) && (
+                  <>
+                    <Service name={textAt(span.attributes, 'service.name') || 'unnamed'} />
+                    <span>{visible(span.name ?? span.spanID)}</span>
+                    <span class="took">{duration(Number(span.durationNanos ?? 0))}</span>
+                    {i === shown.length - 1 && matched > shown.length && (
+                      <span class="took more">{`and ${(matched - shown.length).toLocaleString('en')} more`}</span>
+                    )}
+                  </>
                 )}
                 {(span.attributes ?? [])
                   .filter(({ key }) => !known.includes(key))

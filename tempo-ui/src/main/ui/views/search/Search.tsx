@@ -132,7 +132,6 @@ export function Search() {
             >
               Copy link
             </Copy>
-            <Clear />
             <label>
               <span class="unseen">Order</span>
               <select value={view.order ?? ''} onChange={(event) => change({ order: event.currentTarget.value })}>
@@ -159,6 +158,7 @@ export function Search() {
           </button>
         </p>
       )}
+      {traces.length > 0 && <Clear />}
       {traces.length === 0 && !running && !status && failure === undefined && !calculates(query) && (
         <NoResults view={view} range={range} onSpans={again} />
       )}

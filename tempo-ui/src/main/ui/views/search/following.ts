@@ -5,7 +5,7 @@ import type { FoundTrace, SearchAnswer } from '../../api/search';
 import { stagesOf } from '../../query/stages';
 import { pause, pauseUntilIdle } from '../../state/clock';
 import { isArriving, startMillis } from './Results';
-import type { SearchState } from './useSearch';
+import type { Refresh, SearchState } from './useSearch';
 
 const EVERY_MILLIS = 2000;
 /** For a list with so much traffic that each update replaces all its rows. */
@@ -43,11 +43,7 @@ function sizeOf({ traceID, serviceStats = {} }: FoundTrace): string {
  *
  * @returns whether an update waits because the user is reading the list
  */
-export function useFollowing(
-  state: SearchState,
-  follows: boolean,
-  refresh: (signal: AbortSignal, isWanted: () => boolean) => Promise<boolean>,
-): boolean {
+export function useFollowing(state: SearchState, follows: boolean, refresh: Refresh): boolean {
   const [isHeld, setHeld] = useState(false);
   const latest = useRef({ state, refresh });
   latest.current = { state, refresh };
@@ -60,7 +56,8 @@ export function useFollowing(
     let ahead: number[] = [];
     let probedAt = Math.min(Date.now(), state.answer.traces?.[0]?.askedAt ?? Infinity);
 
-    const hasNews = async ({ answer: { traces = [] }, query = '' }: SearchState) => {
+    /** The start of the oldest trace that may have changed: 0 if any may have, and undefined if none has. */
+    const changedSince = async ({ answer: { traces = [] }, query = '' }: SearchState) => {
       const now = Date.now();
       const isLate = now - probedAt > CURSOR_LASTS_MILLIS;
       const second = Math.floor(now / 1000);
@@ -78,16 +75,19 @@ export function useFollowing(
         .filter((start) => start > now)
         .sort((a, b) => a - b)
         .slice(0, PROBED);
-      return (
-        isLate ||
-        isReached ||
-        traces.some(isArriving) ||
-        (found.traces ?? []).some((trace) => !listed.has(sizeOf(trace)))
-      );
+      const arrived = (found.traces ?? []).filter((trace) => !listed.has(sizeOf(trace)));
+      if (isLate || isReached || (arrived.length > 0 && found.traces!.length >= PROBED)) {
+        return 0;
+      }
+      const changed = [...arrived, ...traces.filter(isArriving)];
+      return changed.length > 0 ? Math.min(...changed.map(startMillis)) : undefined;
     };
 
     void (async () => {
-      for (let took = [0, 0], isDue = false; follows && !signal.aborted;) {
+      let since: number | undefined;
+      // Before there is a cursor, spans with older times can arrive unnoticed, so the first update reads everything.
+      let isFirst = true;
+      for (let took = [0, 0]; follows && !signal.aborted;) {
         const isBusy = latest.current.state.settled !== undefined;
         // A slow query keeps the server busy for no more than a tenth of the time. A single slow response is ignored.
         await pauseUntilIdle(Math.max(isBusy ? BUSY_EVERY_MILLIS : EVERY_MILLIS, 10 * Math.min(...took)));
@@ -96,16 +96,18 @@ export function useFollowing(
         }
         let began = performance.now();
         try {
-          isDue ||= isBusy || (await hasNews(latest.current.state));
-          while (isDue && !signal.aborted && isInUse(isBusy)) {
+          since ??= isBusy ? 0 : await changedSince(latest.current.state);
+          while (since !== undefined && !signal.aborted && isInUse(isBusy)) {
             setHeld(true);
             await pause(HELD_EVERY_MILLIS);
             began = performance.now();
           }
-          if (isDue && !signal.aborted) {
+          if (since !== undefined && !signal.aborted) {
             setHeld(false);
             // The pointer may reach the list while the search runs.
-            isDue = !(await latest.current.refresh(signal, () => !isInUse(isBusy)));
+            if (await latest.current.refresh(signal, () => !isInUse(isBusy), isFirst ? 0 : since)) {
+              [since, isFirst] = [undefined, false];
+            }
           }
         } catch {
           // The list stays as it is, and the next round tries again.

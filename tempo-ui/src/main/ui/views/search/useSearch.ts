@@ -11,7 +11,7 @@ import { useRetries } from '../../state/retry';
 import type { View } from '../../state/url';
 import { Work } from '../../state/work';
 import { folded } from './folding';
-import { isArriving, startMillis } from './Results';
+import { isArriving, nanosOf, startMillis } from './Results';
 
 /** The fields that results show of each span. */
 const KNOWN = ['name', 'resource.service.name', 'status'];
@@ -23,6 +23,16 @@ const FEW_ARRIVING = 5;
 const MOST_TRACES = 2000;
 /** The traces that *Show more* adds. */
 const PAGE = 100;
+
+/** A list that only gets its newest traces replaced is read again after this time, since traces may be deleted. */
+const RELOAD_MILLIS = 600_000;
+
+/**
+ * Replaces the list by the present one, without a sign of progress, if that is still wanted. Returns whether it did.
+ *
+ * @param changedSince no trace that ended before this time has changed, in unix milliseconds
+ */
+export type Refresh = (signal: AbortSignal, isWanted: () => boolean, changedSince: number) => Promise<boolean>;
 
 /** The results of a search so far. */
 export interface SearchState {
@@ -77,7 +87,7 @@ export function useSearch(
   state: SearchState;
   asked: Range;
   showMore(): void;
-  refresh(signal: AbortSignal, isWanted: () => boolean): Promise<boolean>;
+  refresh: Refresh;
 } {
   const [state, setState] = useState<SearchState>(
     restored ?? { answer: {}, query: view.q, range: rangeOf(view), running: true },
@@ -165,10 +175,10 @@ export function useSearch(
       }
     }
   };
-  /** Replaces the list by the present one, without a sign of progress, if that is still wanted. Returns whether it did. */
-  const refresh = async (signal: AbortSignal, isWanted: () => boolean) => {
+  const refresh: Refresh = async (signal, isWanted, changedSince) => {
     const range = rangeOf(view);
-    const list = await listOf(view, range, limit, signal, () => {});
+    const list =
+      (await updated(state, view, limit, changedSince, signal)) ?? (await listOf(view, range, limit, signal, () => {}));
     const idsOf = ({ traces = [] }: SearchAnswer) => traces.map(({ traceID }) => traceID).join();
     const applies = !signal.aborted && isWanted();
     if (applies) {
@@ -210,6 +220,31 @@ async function listOf(
       ? await settledPage(request, Math.max(...answer.traces!.map(startMillis)), signal)
       : undefined;
   return earlier ?? { answer: await filled(answer, request, view.q ?? '', signal), settled: undefined };
+}
+
+/**
+ * Updates a list of several pages, most of which are folded, by reading only the time that has changed. Undefined if
+ * the whole list has to be read.
+ */
+async function updated(
+  { answer, settled }: List,
+  view: View,
+  limit: number,
+  changedSince: number,
+  signal: AbortSignal,
+): Promise<List | undefined> {
+  const { traces: old = [] } = answer;
+  const [query, range] = [view.q ?? '', rangeOf(view)];
+  const start = Math.min(Math.floor(changedSince / 1000), range.end) - 1;
+  const isOld = old.some(({ askedAt = 0 }) => Date.now() - askedAt > RELOAD_MILLIS);
+  const oldest = answer.nextPage ? Math.min(...old.map(startMillis)) / 1000 : range.start;
+  if (old.length <= limit || settled || answer.message || view.order === 'longest' || isOld || start <= oldest) {
+    return undefined;
+  }
+  const newest = await pageOf({ query: withKnown(query), range: { start, end: range.end }, limit }, signal);
+  const traces = appended(newest, answer).filter((one) => startMillis(one) + nanosOf(one) / 1e6 >= 1000 * range.start);
+  const isTooLong = folded(traces, query).requests > Math.max(limit, folded(old, query).requests);
+  return newest.nextPage || newest.message || isTooLong ? undefined : { answer: { ...answer, traces }, settled };
 }
 
 async function pageOf(request: SearchRequest, signal: AbortSignal, show?: (soFar: SearchAnswer) => void) {

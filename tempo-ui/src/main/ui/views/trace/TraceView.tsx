@@ -2,7 +2,6 @@ import { useEffect, useMemo, useRef } from 'preact/hooks';
 
 import { ApiError } from '../../api/client';
 import { visible } from '../../api/values';
-import { Palette, paletteOf } from '../../parts/colour';
 import { count, signed } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
 import { spansWith } from '../../query/words';
@@ -12,7 +11,7 @@ import { change, currentView, linkTo, useView } from '../../state/url';
 import { receivedIn, useCompleted } from '../../trace/completing';
 import { openedFile } from '../../trace/file';
 import { frameworkSpansIn } from '../../trace/framework';
-import { ABSENT, errorsIn, firstReceived, idOf, nameOf, placeOf, serviceOf, servicesIn } from '../../trace/model';
+import { ABSENT, errorsIn, firstReceived, idOf, nameOf, placeOf, serviceOf } from '../../trace/model';
 import { OpenTrace } from '../../trace/openTrace';
 import { foldingOf, foldingText, revealing, rowsOf, turned, type Folding } from '../../trace/rows';
 import { CauseBanner } from './CauseBanner';
@@ -52,7 +51,6 @@ export function TraceView() {
   const { value: marked, running } = useAnswer(async (signal) => ({ sent, open: await sent?.refined(signal) }), [sent]);
   const read = marked && marked.sent === sent ? marked.open : sent;
   const { value: open = read } = useAnswer(async () => (clocks === 'aligned' ? read?.aligned() : read), [read, clocks]);
-  const palette = useMemo(() => paletteOf(open ? servicesIn(open.trace) : []), [open]);
   if (failure !== undefined) {
     return <Problem failure={failure} />;
   }
@@ -78,13 +76,11 @@ export function TraceView() {
       </a>
     </div>
   ) : (
-    <Palette.Provider value={palette}>
-      <Loaded
-        open={open}
-        isRefined={open !== sent || !running}
-        added={first ? receivedIn(open.trace) - receivedIn(first.trace) : 0}
-      />
-    </Palette.Provider>
+    <Loaded
+      open={open}
+      isRefined={open !== sent || !running}
+      added={first ? receivedIn(open.trace) - receivedIn(first.trace) : 0}
+    />
   );
 }
 
@@ -289,7 +285,7 @@ function Choices({
 const MOST_MOVES = 4;
 
 /** Notices about the trace: missing parts, and adjustments that were made. */
-function notesOn({ trace, moves }: OpenTrace): string[] {
+export function notesOn({ trace, moves }: OpenTrace): string[] {
   const notes: string[] = [];
   if (trace.partial) {
     notes.push(visible(trace.partial));

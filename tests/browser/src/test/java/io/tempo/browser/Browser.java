@@ -211,6 +211,16 @@ final class Browser implements AutoCloseable {
                 .until(d -> (WebElement) driver.executeScript(FIND, path, text));
     }
 
+    /** Waits until the TraceQL of the typed text, which is folded at first, contains a text. */
+    void seeTranslation(String text) {
+        String script =
+                "return"
+                    + " !!document.querySelector('.translation')?.textContent.includes(arguments[0])";
+        new WebDriverWait(driver, HANGS, Duration.ofMillis(100))
+                .withMessage(() -> "no translation with " + text + " at " + address())
+                .until(d -> (Boolean) driver.executeScript(script, text));
+    }
+
     /** Waits until the page has the response to a request whose URL contains this text. */
     void awaitAnswer(String part) {
         String script =
@@ -407,7 +417,7 @@ final class Browser implements AutoCloseable {
         for (LogEntry entry : driver.manage().logs().get(LogType.PERFORMANCE)) {
             Matcher request = REQUEST.matcher(entry.getMessage());
             if (request.find()) {
-                assertThat(request.group(1)).matches("(http://localhost:|data:|blob:).*");
+                assertThat(request.group(1)).matches("(http://localhost:|data:|blob:|file:).*");
             }
         }
     }

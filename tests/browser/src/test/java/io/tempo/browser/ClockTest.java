@@ -43,7 +43,7 @@ class ClockTest {
         fail("kettle", "no water");
         browser.open(tempo.address("/ui/?q=service=kettle&order=longest"));
         browser.point(".brand");
-        browser.see(".translation", "{ resource.service.name = \"kettle\" }");
+        browser.seeTranslation("{ resource.service.name = \"kettle\" }");
         browser.see(".found", "no water");
         fail("kettle", "no power");
         browser.see(".found", "no power");

@@ -104,7 +104,7 @@ class DailyLoopTest {
 
     private void clearKeepsWhatArrivesLater(Browser browser) throws Exception {
         browser.click("nav a", "Search");
-        browser.click(".summary button", "Delete all traces");
+        browser.click(".delete-all button", "Delete all traces");
         browser.see("dialog[open] h2", "Delete 20 traces?");
         send("/shelves/future", -2 * 86_400, 0);
         browser.click("dialog[open] button", "Delete");

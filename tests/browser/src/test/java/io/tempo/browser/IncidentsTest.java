@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 
 /**
  * Solves each incident of the demo by the clicks that {@code docs/symptom-to-cause.md} describes.
@@ -54,7 +55,7 @@ class IncidentsTest {
     @Test
     void oneClickLeadsFromTheFirstScreenToTheStackTrace(Browser browser) {
         browser.open(lastHour);
-        browser.click(".incident.ended", "The bank did not answer");
+        browser.click(".incident.ended", "bank.example");
         browser.see(".open-incident .stack", "HttpTimeoutException");
         browser.see(".open-incident .impact", "POST /checkout");
         browser.checkAccessibility();
@@ -67,6 +68,27 @@ class IncidentsTest {
         browser.see(".selection option:checked", "ended");
         browser.see(FIRST_FINDING, "bank.example");
         browser.see(FIRST_FINDING + " q", "The bank did not answer");
+    }
+
+    @Test
+    @FullSuite
+    void wordsMatchAnywhereInTheTraceBesideAFilter(Browser browser) {
+        browser.open(lastHour + "&q=payment+globex");
+        String totals = browser.see(".summary p", " requests").getText().replaceAll(" ·.*", "");
+        for (String text : List.of("service=payment+globex", "service:payment+globex+bank")) {
+            browser.open(lastHour + "&q=" + text);
+            browser.see(".summary p", totals);
+        }
+        browser.open(lastHour + "&q=globex");
+        browser.enter(".builder input", "payment");
+        browser.see("#query", "globex service=payment");
+        browser.see(".summary p", totals);
+        browser.click(".translation summary", "TraceQL");
+        browser.see(".translation code", "words(");
+        browser.enter("#query", "service:payment status:error globex");
+        browser.click(".found > li:first-child > .cause", "The bank did not answer");
+        browser.see(".row.match", "storefront");
+        browser.see(".row.match", "payment");
     }
 
     @Test

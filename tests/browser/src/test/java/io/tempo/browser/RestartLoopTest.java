@@ -13,9 +13,9 @@ import io.tempo.core.testing.FullSuite;
 import org.junit.jupiter.api.Test;
 import org.openqa.selenium.Keys;
 
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 
 /** A developer restarts an application that has an embedded database and a scheduled job. */
 @FullSuite
@@ -31,7 +31,7 @@ class RestartLoopTest extends WithEmptyServer {
         run(1, 300, false);
         browser.open(tempo.address("/ui/"));
         browser.enter("#query", "checkout");
-        browser.see(".translation", "{ words(\"checkout\") }");
+        browser.seeTranslation("{ words(\"checkout\") }");
         browser.see(".summary", "3 traces");
         browser.press(" globex", Keys.ENTER);
         browser.see(".summary", "1 trace");
@@ -42,20 +42,20 @@ class RestartLoopTest extends WithEmptyServer {
         browser.click("nav a", "Search");
         browser.see("#query", "checkout globex service=orders");
         browser.click(".builder .chip [aria-label$=Service]", "×");
-        browser.see(".translation", "{ words(\"checkout globex\") }");
+        browser.seeTranslation("{ words(\"checkout globex\") }");
         assertThat(browser.see("#query", "").getText()).isEqualTo("checkout globex");
 
         browser.enter("#query", "{ kind = server } globex");
-        browser.see(".translation", "{ kind = server && words(\"globex\") }");
+        browser.seeTranslation("({ words(\"globex\") } && { }) | { kind = server }");
         browser.see(".summary", "1 trace");
 
         browser.enter("#query", "{ words(\"checkout\") } // with a note");
-        browser.see(".translation", "{ words(\"checkout\") }");
+        browser.seeTranslation("{ words(\"checkout\") }");
         browser.see("#query", "// with a note");
         browser.see(".summary", "3 traces");
 
         browser.open(tempo.address("/ui/?q=checkout+//double"));
-        browser.see(".translation", "checkout //double");
+        browser.seeTranslation("checkout //double");
     }
 
     @Test
@@ -91,6 +91,7 @@ class RestartLoopTest extends WithEmptyServer {
         assertThat(browser.count(".found > li")).isEqualTo(20);
         browser.click(".summary button", "Resume");
         browser.see(".found > li:nth-child(8)", "GET /burst");
+        assertThat(browser.count(".arriving")).isZero();
     }
 
     @Test
@@ -114,20 +115,80 @@ class RestartLoopTest extends WithEmptyServer {
     }
 
     @Test
-    void changesDoesNotListAThousandRequestsToLookForRuns(Browser browser) throws Exception {
-        for (int pid = 1; pid <= 2; pid++) {
-            Shop shop = new Shop(++traces);
-            for (int i = 0; i < 500; i++) {
-                long millis = nowMillis - 1_800_000 / pid + 1_000L * i;
-                shop.root("orders", "GET /price", millis * 1_000_000, 5).finish();
-            }
-            send(shop, pid);
+    void changesSkipsARunOfJobsAndConfirmsEachFixAlsoInAFixedRange(Browser browser)
+            throws Exception {
+        run(1, 500, true);
+        job(2, nowMillis - 300_000);
+        long end = nowMillis / 1000;
+        browser.open(tempo.address("/ui/?p=changes&start=" + (end - 900) + "&end=" + end));
+        browser.see(".note", "The newest run is empty");
+        assertThat(browser.count(".unchanged")).isZero();
+
+        run(3, 200, false);
+        browser.reload();
+        browser.see(".side-choice", "Skipped 1 run with only jobs");
+        browser.see(".findings li", "26 → 1 calls");
+        browser.see(".findings li", "805 ms → 5 ms");
+        browser.see(".changed-errors li", "no column expired");
+        assertThat(browser.see(".changed-errors li", "coupon is null").getText())
+                .contains("Error gone", "1 of 3 → 0 of 3 requests");
+        browser.checkAccessibility();
+        browser.click(".changed-errors li:last-child a", "Traces");
+        browser.see(".found .cause", "coupon is null");
+    }
+
+    @Test
+    void anotherRunOfAJobDoesNotReloadTheFoldedPages(Browser browser) throws Exception {
+        run(1, 500, false);
+        run(2, 300, false);
+        browser.open(tempo.address("/ui/"));
+        browser.point(".brand");
+        browser.see(".found .runs", "job · 16 runs");
+        // The first update reads everything, and so does one after the page has fallen behind.
+        long pages = 1;
+        for (int runs = 17; pages > 0 && runs < 24; runs++) {
+            long before = laterPages(browser);
+            job(2, nowMillis - 300_000 + 10_000L * (runs - 8));
+            browser.see(".found .runs", "job · " + runs + " runs");
+            pages = laterPages(browser) - before;
         }
-        String filter = URLEncoder.encode("{ name = \"GET /price\" }", StandardCharsets.UTF_8);
-        browser.open(tempo.address("/ui/?p=changes&q=" + filter));
-        browser.see(".sides", "requests");
-        browser.awaitIdle();
-        assertThat(browser.countRequests("process.pid")).isZero();
+        assertThat(pages).isZero();
+        assertThat(laterPages(browser)).isPositive();
+        browser.see(".results > button", "104 traces of work in the background");
+    }
+
+    private static long laterPages(Browser browser) {
+        return (long)
+                browser.measure(
+                                "arguments[0]([requests.texts.filter(one =>"
+                                        + " /\"page\":\"(?!first)/.test(one)).length])")[0];
+    }
+
+    @Test
+    void aServiceKeepsItsColourAcrossPageLoads(Browser browser) throws Exception {
+        // These names hash alike, so each would get the same colour on a page of its own.
+        Shop shop = new Shop(++traces);
+        List<String> services = List.of("search", "payment");
+        services.forEach(
+                name -> shop.root(name, "GET /", (nowMillis - 60_000) * 1_000_000, 5).finish());
+        send(shop, 1);
+        browser.open(tempo.address("/ui/"));
+        UnaryOperator<String> colour =
+                name -> browser.see(".found .service", name).getDomAttribute("style");
+        List<String> colours = services.stream().map(colour).toList();
+        assertThat(colours).doesNotHaveDuplicates();
+        for (String name : services) {
+            browser.open(tempo.address("/ui/?q=service:" + name));
+            assertThat(colour.apply(name)).isEqualTo(colours.get(services.indexOf(name)));
+        }
+    }
+
+    private void job(int pid, long startMillis) throws Exception {
+        Shop shop = new Shop(++traces);
+        shop.root("orders", "ExpiryJob.expire", startMillis * 1_000_000, 2)
+                .of(SpanKind.SPAN_KIND_INTERNAL)
+                .finish();
+        send(shop, pid);
     }
 
     @Test

@@ -35,7 +35,7 @@ class Screenshots {
             browser.see(".release", "");
             browser.see(".incidents", "N+1 query");
             save(browser, "search.png");
-            browser.click(".incident", "The bank did not answer");
+            browser.click(".incident", "bank.example");
             browser.see(".open-incident .stack", "");
             browser.see(".impact", "");
             save(browser, "incident.png");

@@ -85,7 +85,7 @@ class SearchTest {
         browser.see("#query", "");
         browser.press("/");
         browser.press("http.response.status_code=503", Keys.ENTER);
-        browser.see(".translation", "span.http.response.status_code = 503");
+        browser.seeTranslation("span.http.response.status_code = 503");
         browser.see(".found .cause", "POST /v2/charges");
     }
 

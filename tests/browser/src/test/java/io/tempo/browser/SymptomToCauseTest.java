@@ -64,7 +64,7 @@ class SymptomToCauseTest {
         read(
                 """
                 The first page lists the incidents next to the chart. One says that the bank did not answer, when that was,
-                and how many requests were affected.
+                and how far the error rate rose.
                 """);
         browser.see(".incident.ended", "bank");
         read(
@@ -157,7 +157,7 @@ class SymptomToCauseTest {
                 the rest.
                 """);
         browser.click("nav a", "Search");
-        browser.see(".translation", "\"/products/{id}\"");
+        browser.seeTranslation("\"/products/{id}\"");
         browser.see(".heat", "");
         browser.drag(".durations svg", 0.5, 0.05, 0.9, 0.3);
         browser.see(".selected .first", "stock_movements");

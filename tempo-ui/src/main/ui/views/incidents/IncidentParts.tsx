@@ -1,0 +1,91 @@
+// What the page of an incident and its report both show.
+
+import type { ComponentChildren } from 'preact';
+import { useMemo } from 'preact/hooks';
+
+import type { Incident, IncidentChart } from '../../api/incidents';
+import type { Unit } from '../../api/metrics';
+import { search, type SearchAnswer } from '../../api/search';
+import { visible } from '../../api/values';
+import { Chart } from '../../parts/Chart';
+import { factsOf, figureOf, Title } from '../../parts/IncidentCard';
+import type { Range } from '../../state/range';
+import { show } from '../../state/url';
+import { ErrorDetails } from '../errors/ErrorDetails';
+import { withKnown } from '../search/useSearch';
+
+const TRACES = 20;
+/** A silence has no traces of its own, so those of so many seconds before it are listed. */
+const BEFORE_SILENCE = 900;
+
+const UNITS: Record<IncidentChart['unit'], [Unit, factor: number]> = {
+  share: ['share', 1],
+  ms: ['seconds', 0.001],
+  calls: ['count', 1],
+  perMinute: ['count', 1],
+};
+
+/** The title, times and impact of an incident. `children` follow the times. */
+export function Summary({ incident, children }: { incident: Incident; children: ComponentChildren }) {
+  return (
+    <>
+      <h2>
+        <small class={`severity ${incident.severity}`}>{incident.severity}</small> <Title incident={incident} />
+      </h2>
+      <p class="hint">{visible(factsOf(incident).join(' · '))}</p>
+      {children}
+      <p>{visible(`${incident.harm} · ${figureOf(incident)}`)}</p>
+      {incident.consequences.map((text) => (
+        <p class="hint">{visible(text)}</p>
+      ))}
+    </>
+  );
+}
+
+export function Figure({ incident: { chart, cause, affectedQuery, service, release } }: { incident: Incident }) {
+  const { title, startUnixMs, stepMs, values } = chart!;
+  const [unit, factor] = UNITS[chart!.unit];
+  const range = useMemo(
+    () => ({ start: startUnixMs / 1000, end: (startUnixMs + values.length * stepMs) / 1000 }),
+    [chart],
+  );
+  const samples = values.flatMap((value, i) =>
+    value === null ? [] : [{ timestampMs: String(startUnixMs + (i + 1) * stepMs), value: value * factor }],
+  );
+  return (
+    <Chart
+      series={[{ samples }]}
+      range={range}
+      unit={unit}
+      title={visible(title)}
+      bad={cause !== null}
+      height={160}
+      releases={release ? [{ ...release, service, at: release.startUnixMs / 1000 }] : []}
+      onZoom={({ start, end }) => show({ q: affectedQuery, start: String(start), end: String(end) })}
+    />
+  );
+}
+
+export function RootCause({ incident: { cause, example }, range }: { incident: Incident; range: Range }) {
+  const during = { start: String(range.start), end: String(range.end) };
+  return (
+    cause && (
+      <section class="open-incident" aria-label="Root cause">
+        <ErrorDetails id={cause.group} example={example ?? undefined} query="" range={range} view={during} />
+      </section>
+    )
+  );
+}
+
+export function rangeOfTraces({ kind }: Incident, during: Range): Range {
+  return kind === 'fewer_calls' ? { start: during.start - BEFORE_SILENCE, end: during.end } : during;
+}
+
+export async function newestTraces(incident: Incident, during: Range, signal: AbortSignal): Promise<SearchAnswer> {
+  const query = withKnown(`${incident.affectedQuery} with (most_recent=true)`);
+  let last: SearchAnswer = {};
+  for await (const soFar of search({ query, range: rangeOfTraces(incident, during), limit: TRACES }, signal)) {
+    last = soFar;
+  }
+  return last;
+}

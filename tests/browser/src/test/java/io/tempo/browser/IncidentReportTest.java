@@ -1,0 +1,74 @@
+package io.tempo.browser;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tempo.core.testing.FullSuite;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+
+/** The file that <i>Download report</i> saves. */
+@FullSuite
+@ExtendWith(ShopInBrowser.class)
+class IncidentReportTest {
+
+    private static final String MARKUP = "</title></style>\"><script>x()</script><img src=x>";
+    private static final int STEPS = 60;
+
+    @Test
+    void opensWithoutTheServerAndShowsMarkupAsText(Browser browser, @TempDir Path folder)
+            throws Exception {
+        Path file;
+        try (RunningTempo tempo = new RunningTempo(folder)) {
+            tempo.send(outage().request());
+            try (Browser.Visit _ = browser.visit(tempo.address("/ui/?p=incidents"))) {
+                browser.click(".incident", "web");
+                browser.saveIn(folder);
+                browser.click("button", "Download report");
+                String id = browser.address().replaceAll(".*incident=([^&]+).*", "$1");
+                file = browser.saved(folder.resolve("incident-" + id + ".html"));
+            }
+        }
+        assertThat(Files.readString(file)).doesNotContain("url(", "@import", "localhost");
+
+        try (Browser.Visit _ = browser.visit(file.toUri().toString())) {
+            browser.see("header", "30 requests failed");
+            browser.see(".chart svg .line", "");
+            browser.see(".exception", MARKUP);
+            browser.see(".impact", "30 requests");
+            browser.see(".waterfall .operation", MARKUP);
+            assertThat(browser.count(".waterfall")).isEqualTo(3);
+            // The page itself draws only the rows that are in view.
+            assertThat(browser.count(".row")).isEqualTo(3 * (STEPS + 2));
+            assertThat(browser.count("script, img, link, button, [href], [src]")).isZero();
+            assertThat(browser.requests()).isEmpty();
+            browser.checkAccessibility();
+            browser.size(390, 800);
+            browser.checkWidth();
+        } finally {
+            browser.size(1440, 900);
+        }
+    }
+
+    private static Shop outage() {
+        long end = Instant.now().getEpochSecond();
+        Shop shop = new Shop(1);
+        for (int age = 1500; age > 0; age -= 4) {
+            Shop.Made request = shop.root("web", "GET /", (end - age) * 1_000_000_000, 100);
+            if (age > 480 && age <= 600) {
+                for (int step = 0; step < STEPS; step++) {
+                    request.call("web", "step " + "x".repeat(step + 1), step, 1);
+                }
+                request.call("web", MARKUP, 90, 5).fail(MARKUP, null);
+                request.fail("", null);
+            }
+            request.finish();
+        }
+        return shop;
+    }
+}
