@@ -64,7 +64,7 @@ import java.util.stream.Stream;
 
 /**
  * No span is lost or doubled, and deleted data stays deleted, whatever happens in whichever order.
- * {@code CONTRIBUTING.md} says how to run fresh seeds, and how to repeat a failure.
+ * {@code docs/internals/model-test.md} says how to run fresh seeds, and how to repeat a failure.
  */
 @Order(1)
 @ExtendWith(InSimulation.class)
