@@ -1,7 +1,8 @@
 package io.tempo.app;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,17 +29,25 @@ import java.util.stream.Stream;
 class LinksDocumentationTest {
 
     /** Other top-level folders, such as a server's data, are not part of the project. */
-    private static final Pattern PROJECT = Pattern.compile("[A-Z]+\\.md|build|\\.ci|\\.github|benchmarks|config|docker|docs|lint|monitoring|tests|tempo(-(?!data).*)?");
+    private static final Pattern PROJECT =
+            Pattern.compile(
+                    "[A-Z]+\\.md|build|\\.ci|\\.github|benchmarks|config|docker|docs|lint|monitoring|tests|tempo(-(?!data).*)?");
 
-    private static final Set<String> SKIPPED = Set.of("target", "node_modules", "LinksDocumentationTest.java");
-    private static final Pattern TEXT_FILE = Pattern.compile("[^.]+|.*\\.(md|java|proto|tsx?|html|ya?ml|tpl|txt|json|conf|properties|sh|xml)");
+    private static final Set<String> SKIPPED =
+            Set.of("target", "node_modules", "LinksDocumentationTest.java");
+    private static final Pattern TEXT_FILE =
+            Pattern.compile(
+                    "[^.]+|.*\\.(md|java|proto|tsx?|html|ya?ml|tpl|txt|json|conf|properties|sh|xml)");
 
     private static final Pattern FENCED_CODE = Pattern.compile("(?ms)^ *```.*?^ *```");
     private static final Pattern INLINE_CODE = Pattern.compile("`[^`\n]*`");
     private static final Pattern HEADING = Pattern.compile("(?m)^#{1,6} +(.+)$");
-    private static final Pattern RELATIVE_LINK = Pattern.compile("(?m)(?:]\\(|^\\[[^]\n]+]: +)(?![a-z]+:)([^)\\s]+)");
+    private static final Pattern RELATIVE_LINK =
+            Pattern.compile("(?m)(?:]\\(|^\\[[^]\n]+]: +)(?![a-z]+:)([^)\\s]+)");
     private static final Pattern LITERAL_CONCATENATION = Pattern.compile("\"\\s*\\+\\s*\"");
-    private static final Pattern NAMED_PAGE = Pattern.compile("(?<![\\w/])((?:docs/[\\w/-]+|README|CHANGELOG|CONTRIBUTING|RELEASING|SECURITY)\\.md(?:#[\\w-]+)?)");
+    private static final Pattern NAMED_PAGE =
+            Pattern.compile(
+                    "(?<![\\w/])((?:docs/[\\w/-]+|README|CHANGELOG|CONTRIBUTING|RELEASING|SECURITY)\\.md(?:#[\\w-]+)?)");
 
     private record Link(Path source, Path base, String target) {}
 
@@ -76,7 +85,13 @@ class LinksDocumentationTest {
 
         assertThat(broken(links(root)))
                 .extracting(Link::target)
-                .containsExactlyInAnyOrder("gone.png", "#twice-2", "#comment", "reference.md", "docs/a.md#once", "docs/b.md");
+                .containsExactlyInAnyOrder(
+                        "gone.png",
+                        "#twice-2",
+                        "#comment",
+                        "reference.md",
+                        "docs/a.md#once",
+                        "docs/b.md");
     }
 
     private static List<Link> links(Path root) throws IOException {
@@ -102,11 +117,16 @@ class LinksDocumentationTest {
             // Unlike readString, this tolerates a binary file without an extension.
             String text = new String(Files.readAllBytes(path), UTF_8);
             if (name.endsWith(".md")) {
-                RELATIVE_LINK.matcher(without(INLINE_CODE, without(FENCED_CODE, text))).results()
-                        .forEach(link -> links.add(new Link(path, path.getParent(), link.group(1))));
+                RELATIVE_LINK
+                        .matcher(without(INLINE_CODE, without(FENCED_CODE, text)))
+                        .results()
+                        .forEach(
+                                link -> links.add(new Link(path, path.getParent(), link.group(1))));
             }
             if (text.contains(".md")) {
-                NAMED_PAGE.matcher(without(LITERAL_CONCATENATION, text)).results()
+                NAMED_PAGE
+                        .matcher(without(LITERAL_CONCATENATION, text))
+                        .results()
                         .forEach(page -> links.add(new Link(path, root, page.group(1))));
             }
         }
@@ -117,7 +137,8 @@ class LinksDocumentationTest {
         for (Link link : links) {
             String[] parts = link.target().split("#", 2);
             Path file = parts[0].isEmpty() ? link.source() : link.base().resolve(parts[0]);
-            if (!Files.exists(file) || (parts.length == 2 && !anchors(file.normalize()).contains(parts[1]))) {
+            if (!Files.exists(file)
+                    || (parts.length == 2 && !anchors(file.normalize()).contains(parts[1]))) {
                 broken.add(link);
             }
         }
@@ -130,7 +151,12 @@ class LinksDocumentationTest {
             Set<String> anchors = new HashSet<>();
             Matcher headings = HEADING.matcher(without(FENCED_CODE, Files.readString(page)));
             while (headings.find()) {
-                String slug = headings.group(1).strip().toLowerCase(Locale.ROOT).replaceAll("]\\([^)]*\\)|[^\\p{L}\\p{N}_ -]", "").replace(' ', '-');
+                String slug =
+                        headings.group(1)
+                                .strip()
+                                .toLowerCase(Locale.ROOT)
+                                .replaceAll("]\\([^)]*\\)|[^\\p{L}\\p{N}_ -]", "")
+                                .replace(' ', '-');
                 String anchor = slug;
                 for (int repeat = 1; !anchors.add(anchor); repeat++) {
                     anchor = slug + "-" + repeat;

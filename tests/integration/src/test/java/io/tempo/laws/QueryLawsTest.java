@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 
-/** Generated queries obey the {@link Laws}. {@code docs/internals/query-laws.md} says how to run fresh seeds. */
+/**
+ * Generated queries obey the {@link Laws}. {@code docs/internals/query-laws.md} says how to run
+ * fresh seeds.
+ */
 @ExtendWith(InSimulation.class)
 class QueryLawsTest {
 

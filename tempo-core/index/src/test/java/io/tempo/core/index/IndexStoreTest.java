@@ -11,7 +11,6 @@ import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.BlockWriter;
 import io.tempo.core.columns.LoggedExceptions;
-import io.tempo.core.index.facts.FactsPart;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.file.IndexWriter;
@@ -115,7 +114,7 @@ final class IndexStoreTest {
     }
 
     @Test
-    void anIndexOfAnEarlierReleaseIsMadeAgainOnlyIfItsBlockHasLogRecords() throws IOException {
+    void anIndexThatCountsLogRecordsAsSpansIsNotOpened() throws IOException {
         for (boolean hasRecords : List.of(false, true)) {
             TestSpans out = new TestSpans();
             out.span(1, 1, 0, "GET /");
@@ -126,8 +125,13 @@ final class IndexStoreTest {
             BlockMeta meta = store(hasRecords ? 1 : 2, out);
             IndexEntry earlier = indexAsEarlierRelease(meta);
 
-            assertThat(indexes.hasEarlierVersion(earlier)).isEqualTo(hasRecords);
-            assertThat(day(meta).blocks().isEmpty()).isEqualTo(hasRecords);
+            if (hasRecords) {
+                assertThatThrownBy(() -> indexes.open(earlier)).hasMessageContaining("log records");
+            } else {
+                assertThat(matching(earlier, "{ name = `SELECT` }")).containsExactly(0);
+            }
+            assertThat(indexes.hasEarlierVersion(earlier)).isTrue();
+            assertThat(day(meta).blocks()).isEmpty();
             assertThat(indexes.hasEarlierVersion(index(meta))).isFalse();
             assertThat(indexes.hasEarlierVersion(day(meta))).isFalse();
         }
@@ -135,78 +139,33 @@ final class IndexStoreTest {
 
     @ParameterizedTest
     @CsvSource({
-        "GET /cart, url.path, /cart, true, true",
-        "GET /healthz, url.path, /cart, false, true",
-        "GET, url.path, /readyz, false, true",
-        "GET /, user_agent.original, kube-probe/1.33, false, true",
-        "/, url.path, /cart, false, true",
-        "pg-pool.connect, db.system, postgresql, false, false",
-        "GET, upstream_cluster, inbound|80||, false, false",
-        "GET, SampleRate, 10, false, false",
-        "GET, http.status_code, 0, false, false"
+        "hides-log-records.1, false",
+        "hides-log-records.1 naming-rules.1, false",
+        "hides-log-records.1 naming-rules.1 naming-rules.2, true"
     })
-    void anIndexWithEarlierNamingRulesLosesOnlyTheAffectedParts(
-            String name, String key, String value, boolean hasFacts, boolean hasRollups)
-            throws IOException {
-        TestSpans out = new TestSpans();
-        out.begin(1, 1, 0).name(name).time(1_000_000_000L, 5).attribute(key, value).end();
-        BlockMeta meta = store(1, out);
-        IndexEntry earlier = indexAsEarlierRelease(meta);
+    void anIndexWithoutTheCurrentMarkerServesOnlyLookupsUntilItIsRebuilt(
+            String markers, boolean isCurrent) throws IOException {
+        BlockMeta meta = block(1, 20_000, 100);
+        IndexEntry stored = indexAsEarlierRelease(meta, markers.split(" ", -1));
 
-        IndexFile file = indexes.open(earlier);
+        IndexFile file = indexes.open(stored);
 
-        assertThat(FactsPart.isIn(file)).isEqualTo(hasFacts);
-        assertThat(file.pageCount("rollup.directories.2") > 0).isEqualTo(hasRollups);
-        assertThat(IndexSearch.isIn(file)).isTrue();
-        assertThat(indexes.hasEarlierVersion(earlier)).isEqualTo(!hasFacts);
-        assertThat(day(meta).blocks().isEmpty()).isEqualTo(!hasFacts);
-        assertThat(indexes.hasEarlierVersion(index(meta))).isFalse();
-        assertThat(indexes.hasEarlierVersion(day(meta))).isFalse();
-    }
-
-    @ParameterizedTest
-    @CsvSource({
-        "GET /cart, url.path, /cart, 5, true, true",
-        "GET /cart, http.status_code, 0, 5, true, true",
-        "GET /cart, error.message, pool is empty, 5, true, true",
-        "shop.Cart/Get, rpc.system, grpc, 5, true, true",
-        "shop.Cart/Watch, rpc.system, grpc, 600, false, true",
-        "GET /chat, http.status_code, 101, 5, false, true",
-        "GET /metrics, url.path, /cart, 5, false, true",
-        "GET /shop/health, url.path, /cart, 5, false, true",
-        "GET /orders/*, url.path, /cart, 5, false, true",
-        "GET, url.path, /cart, 5, false, true",
-        "GET /cart, error.message, no route to fd00::2, 5, false, true",
-        "GET /cart, error.message, Typ integer: »a«, 5, false, true",
-        "ws.connect, url.path, /cart, 5, false, false",
-        "GET /cart, SampleRate, 10, 5, false, false",
-        "query, graphql.operation.type, query, 5, false, false"
-    })
-    void anIndexWithTheFirstMarkerLosesOnlyThePartsThatLaterRulesMayChange(
-            String name,
-            String key,
-            String value,
-            long seconds,
-            boolean hasFacts,
-            boolean hasRollups)
-            throws IOException {
-        TestSpans out = new TestSpans();
-        out.begin(1, 1, 0)
-                .name(name)
-                .time(1_000_000_000L, seconds * 1_000_000_000L)
-                .attribute(key, value)
-                .end();
-        BlockMeta meta = store(1, out);
-        IndexEntry earlier = indexAsEarlierRelease(meta, "naming-rules.1");
-
-        IndexFile file = indexes.open(earlier);
-
-        assertThat(FactsPart.isIn(file)).isEqualTo(hasFacts);
-        assertThat(file.pageCount("rollup.directories.2") > 0).isEqualTo(hasRollups);
-        assertThat(file.isOutdated()).isEqualTo(!hasFacts);
+        assertThat(
+                        List.of(
+                                "rows.1",
+                                "row-sums.2",
+                                "route-series.1",
+                                "rollup.directories.2",
+                                "flat.1"))
+                .allMatch(part -> (file.pageCount(part) > 0) == isCurrent);
+        assertThat(matching(stored, "{ span.id = `1-7` }")).containsExactly(0);
+        assertThat(matching(stored, "{ span.id = `2-7` }")).isEmpty();
+        assertThat(indexes.hasEarlierVersion(stored)).isEqualTo(!isCurrent);
+        assertThat(day(meta).blocks().isEmpty()).isEqualTo(!isCurrent);
         for (IndexEntry rebuilt : List.of(index(meta), day(meta))) {
-            assertThat(indexes.open(rebuilt).isOutdated()).isFalse();
+            assertThat(indexes.hasEarlierVersion(rebuilt)).isFalse();
             assertThat(indexes.open(rebuilt).pageCount("naming-rules.1")).isOne();
+            assertThat(indexes.open(rebuilt).pageCount("naming-rules.2")).isOne();
         }
     }
 
@@ -238,12 +197,11 @@ final class IndexStoreTest {
     void aDayFileOfLargeBlocksWithoutSumsIsMadeAgain() throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         UUID large = new UUID(3, 1);
+        IndexWriter writer = new IndexWriter(bytes, () -> false);
+        NamingRules.mark(writer);
         long size =
-                new IndexWriter(bytes, () -> false)
-                        .finish(
-                                List.of(
-                                        new IndexFile.Member(
-                                                large, IndexStore.LARGE_BYTES, 1, 0, 1)));
+                writer.finish(
+                        List.of(new IndexFile.Member(large, IndexStore.LARGE_BYTES, 1, 0, 1)));
         String key = IndexStore.folder(TENANT.value()) + "2026-01-02-a.idx";
         objects.put(key, bytes.toByteArray());
 

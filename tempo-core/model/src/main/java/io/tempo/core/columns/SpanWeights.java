@@ -34,7 +34,7 @@ public final class SpanWeights {
 
     public static final String SAMPLE_RATE = "SampleRate";
     public static final String SAMPLER_TYPE = "sampler.type";
-    public static final String PROBABILISTIC = "probabilistic";
+    private static final String PROBABILISTIC = "probabilistic";
     private static final String SAMPLER_PARAM = "sampler.param";
 
     /**

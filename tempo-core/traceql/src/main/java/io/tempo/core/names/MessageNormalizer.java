@@ -114,12 +114,6 @@ public final class MessageNormalizer {
                         });
     }
 
-    /** Whether a text has an IPv6 address, or quotation marks other than those of ASCII. */
-    public static boolean hasAddressOrForeignQuotes(String text) {
-        return text.chars().anyMatch(c -> "«»“”‘’‹›」".indexOf(c) >= 0)
-                || IPV6_ADDRESS.matcher(text).find();
-    }
-
     private static boolean marksAnId(int c) {
         return Character.isDigit(c) || c == '@';
     }

@@ -162,7 +162,6 @@ class MessageNormalizerTest {
                     """)
     void addressesAndQuotedInputAreMasked(String message, String masked) {
         assertThat(MessageNormalizer.ofMessage(message)).isEqualTo(masked);
-        assertThat(MessageNormalizer.hasAddressOrForeignQuotes(message)).isTrue();
     }
 
     @ParameterizedTest

@@ -5,7 +5,6 @@ import com.google.common.collect.Maps;
 import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.model.AttributeScope;
-import io.tempo.core.model.ValueType;
 import io.tempo.core.search.TagNames;
 import io.tempo.core.search.TagValues;
 import io.tempo.core.traceql.FieldExpression.Field;
@@ -15,13 +14,10 @@ import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.TraceQl;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.function.Predicate;
 
 /**
  * Asks an index file which row groups can match a query, and which tag names and values they have.
@@ -64,51 +60,6 @@ public final class IndexSearch {
     /** Whether a file has a summary. */
     public static boolean isIn(IndexFile file) {
         return file.pageCount(Summary.PART) > 0;
-    }
-
-    /** Whether any row group may have a span with a sampling threshold. */
-    public boolean mayHaveThresholds() throws IOException {
-        return !matching(allRowGroups(), Window.NONE, new IndexPredicate.HasThreshold()).isEmpty();
-    }
-
-    /** Whether the summary lists a value of one of some fields that passes a test as text. */
-    public boolean mayHaveValue(List<String> fields, Predicate<String> test) throws IOException {
-        Summary summary = Summary.of(file);
-        for (String name : fields) {
-            if (summary.fields().containsKey(name)
-                    && summary.values(file, name).values().keySet().stream()
-                            .map(
-                                    value ->
-                                            value.type() == ValueType.STRING
-                                                    ? value.text().toStringUtf8()
-                                                    : Long.toString(value.bits()))
-                            .anyMatch(test)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /** Whether one of some fields may have values that the summary does not list. */
-    public boolean mayHaveUnlisted(List<String> fields) throws IOException {
-        Summary summary = Summary.of(file);
-        return summary.coverage().fields().cardinality() < file.rowGroups()
-                || fields.stream()
-                        .map(summary.fields()::get)
-                        .anyMatch(field -> field != null && !field.presence().unlisted().isEmpty());
-    }
-
-    /** The names of the summary's fields. */
-    public Set<String> fields() throws IOException {
-        return Summary.of(file).fields().keySet();
-    }
-
-    /** Whether any row group may have a span that lasts at least so long. */
-    public boolean mayHaveSpanOf(Duration duration) throws IOException {
-        IndexPredicate lasting =
-                IndexPredicates.of(
-                        TraceQl.parseAndValidate("{ duration >= " + duration.toMillis() + "ms }"));
-        return !matching(allRowGroups(), Window.NONE, lasting).isEmpty();
     }
 
     private BitSet allRowGroups() {
