@@ -251,7 +251,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
 
     @Override
     public void proveLog() throws IOException {
-        withLog(BucketLog::prove);
+        withLog(BucketLog::requireStable);
     }
 
     @Override

@@ -285,7 +285,7 @@ public final class BucketLog {
      * As {@link #probe}, but also fails if the log was stalled a short while ago: a store that has
      * just come back may not have done so for other instances yet.
      */
-    public void prove() throws IOException {
+    public void requireStable() throws IOException {
         lock.lock();
         try {
             if (isStalled()

@@ -146,7 +146,7 @@ class BucketLogTest {
 
         assertThatThrownBy(log::sync).hasMessageContaining("has not confirmed a write");
         assertThatThrownBy(log::awaitRoom).hasMessageContaining("has not confirmed a write");
-        assertThatThrownBy(log::prove).hasMessageContaining("stalled");
+        assertThatThrownBy(log::requireStable).hasMessageContaining("stalled");
 
         end.countDown();
         Eventually.until("the log recovers", () -> log.stallReason().isEmpty());

@@ -176,7 +176,7 @@ class RegistryTest {
     }
 
     @Test
-    void valuesOfALabelThatAreTooManyBecomeOne() {
+    void excessLabelValuesGoToTheOverflowSeries() {
         registry.limits(new RegistryLimits(0, 0, 2));
         SeriesGroup group = registry.group(true);
         CounterColumn calls = group.counter("calls_total", "Calls");

@@ -6,16 +6,16 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.UUID;
 
-/** What compaction and retention are going to do with a tenant's blocks. Thread-safe. */
+/** Tells the index scheduler which blocks compaction and retention will change. Thread-safe. */
 public interface Compaction {
 
-    /** Blocks of a window still arrive this long after its end; then it is closed. */
+    /** How long after its end a compaction window stays open for late blocks. */
     Duration LATE = Duration.ofMinutes(5);
 
     /** The live blocks that are in a job, or that could be merged now. */
     Set<UUID> changing(TenantId tenant);
 
-    /** The length of the windows within which blocks are merged; zero if they are not. */
+    /** The length of the tenant's compaction window; zero if its blocks are not compacted. */
     Duration window(TenantId tenant);
 
     /** Whether some traces expire before their block, so that merges drop them. */

@@ -17,33 +17,37 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * Chooses the large blocks that share the next day file, which is called a group. Groups are
- * bounded, so that redacting or deleting a block makes little work.
+ * Chooses the large blocks for the next <em>group</em>, which is a day file of large blocks. Groups
+ * are limited in size, so that one is cheap to rebuild after a block is redacted or deleted.
  *
- * <p>New blocks are first put into small groups, which a full one later replaces. A file is deleted
- * with the first of its blocks, so small groups replace a full one again when that block expires.
- * The index of a block is therefore copied about three times in its life.
+ * <p>New blocks first go into small groups, which a full group later replaces. A day file is
+ * deleted as soon as any of its blocks is, so a full group is split into small ones again when its
+ * oldest block expires. A block's index is therefore copied about three times in its life.
  *
- * <p>An instance sees one day. If the day has so many blocks that each of several hash ranges fills
- * a group within hours, groups keep to a range, so that a lookup by trace ID skips most of them.
+ * <p>Each instance plans one day. If each of several hash ranges has enough blocks to fill a group
+ * within hours, every group covers one range, so that a lookup by trace ID skips most groups.
  */
 final class GroupPlanner {
 
     private static final int FULL_BLOCKS = SizeSettings.get("fullGroupBlocks", 128);
     private static final int SMALL_BLOCKS = SizeSettings.get("smallGroupBlocks", 16);
 
-    /** The index of a larger block is a group's size by itself. */
+    /** Larger blocks are not grouped, since their own index is already as large as a group. */
     private static final long MAX_BLOCK_BYTES = 4L << 30;
 
     /** Blocks that expire within this time are not worth a full group. */
     private static final Duration FULL_LIFETIME = Duration.ofHours(6);
 
-    /** By default, an expired block and its group are deleted after this time. */
+    /**
+     * Blocks that expire within this time are not grouped. It is the default delay until an expired
+     * block and its group are deleted.
+     */
     private static final Duration SMALL_LIFETIME = Duration.ofHours(1);
 
     /**
-     * A range must fill a full group within this time. A longer group would be of little use to a
-     * query over some hours, and its small groups would take long to fill.
+     * A hash range gets its own groups only if it fills a full group within this time. A group that
+     * spans longer would hardly help a query over a few hours, and its small groups would fill
+     * slowly.
      */
     private static final Duration FILL_TIME = Duration.ofHours(12);
 
@@ -52,10 +56,11 @@ final class GroupPlanner {
     private final Instant expiredUntil;
 
     /**
-     * Begins with the day files that exist.
+     * Creates a planner from the day's existing files.
      *
-     * @param lasting the day's files, without those that have an expired block
-     * @param expiredUntil the end of the oldest live block; {@link Instant#MIN} if none has expired
+     * @param lasting the day files that have no expired block
+     * @param expiredUntil the end time of the oldest live block; {@link Instant#MIN} if no block
+     *     has expired
      */
     GroupPlanner(List<IndexEntry> lasting, Instant expiredUntil) {
         this.expiredUntil = expiredUntil;
@@ -65,11 +70,11 @@ final class GroupPlanner {
     }
 
     /**
-     * The blocks of the next group; empty if none is due.
+     * Returns the blocks of the next group; empty if no group is due.
      *
-     * @param large the large blocks, by their end
-     * @param isReady whether a block has its index, and is in no job
-     * @param isClosed whether the day has ended, so that no group waits for more blocks
+     * @param large the large blocks, sorted by end time
+     * @param isReady whether a block is indexed and not in a job
+     * @param isClosed whether the day has ended, so that groups need not wait for more blocks
      */
     List<BlockMeta> next(List<BlockMeta> large, Predicate<BlockMeta> isReady, boolean isClosed) {
         int bits = rangeBits(large);
@@ -85,7 +90,7 @@ final class GroupPlanner {
                 .orElse(List.of());
     }
 
-    /** Returns into how many ranges the day is divided, as a power of two. */
+    /** Returns the base-2 logarithm of the number of hash ranges to group by. */
     private static int rangeBits(List<BlockMeta> large) {
         if (large.isEmpty()) {
             return 0;

@@ -38,13 +38,16 @@ final class IndexPlanner {
     /** After this time, compaction has merged the late blocks of a window too. */
     private static final Duration FINAL = Duration.ofHours(26);
 
-    /** A day file goes with the first of its blocks, so it omits those that expire next. */
+    /**
+     * Day files omit blocks that expire within this time, since deleting any block deletes its day
+     * file.
+     */
     private static final Duration EXPIRING = Duration.ofHours(6);
 
     private static final int JOB_BLOCKS = 16;
     private static final long JOB_BYTES = 128 << 20;
 
-    /** The message with a job has the meta of each block. */
+    /** Limits the size of a job's message, which contains the meta of each block. */
     private static final int DAY_FILE_BLOCKS = 500;
 
     private static final int FIRST_PARTIAL_BLOCKS = 4;
@@ -53,11 +56,11 @@ final class IndexPlanner {
     private final Compaction compaction;
     private final Duration quiet;
 
-    /** A hash of the blocks from which each day was last put into one file. */
+    /** For each day, a hash of the block IDs that were last consolidated into one day file. */
     private final Map<LocalDate, Integer> consolidated = new HashMap<>();
 
     /**
-     * What a choice is based on.
+     * The inputs for planning a job.
      *
      * @param worthwhile the live blocks that should have an index
      * @param running blocks in index jobs
@@ -72,9 +75,9 @@ final class IndexPlanner {
             Instant now) {}
 
     /**
-     * A planner that has planned nothing yet.
+     * Creates a planner for one tenant.
      *
-     * @param quiet a tenant whose last block ended this long ago is not sending spans
+     * @param quiet the tenant counts as idle if its last block ended this long ago
      */
     IndexPlanner(TenantId tenant, Compaction compaction, Duration quiet) {
         this.tenant = tenant;
@@ -105,7 +108,7 @@ final class IndexPlanner {
         return Optional.empty();
     }
 
-    /** Notes that a job for a day has made no file, so that it is planned again. */
+    /** Records that a day's job wrote no file, so that the job is planned again. */
     void madeNothing(LocalDate day) {
         consolidated.remove(day);
     }
@@ -121,7 +124,10 @@ final class IndexPlanner {
         /** The end of the oldest live block; {@link Instant#MIN} unless blocks are expiring. */
         private final Instant expiredUntil;
 
-        /** Windows with blocks that are about to change. One merge there may lead to the next. */
+        /**
+         * Compaction windows with blocks that are about to change. The whole window waits, since
+         * one merge may trigger another.
+         */
         private Set<Long> changing;
 
         private Set<UUID> changingBlocks;
@@ -247,7 +253,7 @@ final class IndexPlanner {
                 }
             }
             List<BlockMeta> partial = uncovered.stream().filter(this::isFree).toList();
-            // Growing, so that a busy day has few files.
+            // The threshold grows with each file, so that a busy day gets few files.
             return partial.size() >= FIRST_PARTIAL_BLOCKS + 2 * files
                     ? job(partial, operation)
                     : Optional.empty();

@@ -28,12 +28,17 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The index jobs and files of all tenants, while this process holds the lease. Thread-safe. */
+/**
+ * Schedules the index jobs and maintains the index files of all tenants, while this process holds
+ * the lease. Thread-safe.
+ */
 public final class IndexScheduler {
 
     private static final Logger LOG = LoggerFactory.getLogger(IndexScheduler.class);
 
-    /** With more tenants, small blocks get no index: it would cost more than scans of them. */
+    /**
+     * Above this number of tenants, small blocks are not indexed, since scanning them is cheaper.
+     */
     private static final int MANY_TENANTS = 100;
 
     private static final long SMALL_BYTES = 256 << 10;
@@ -41,7 +46,7 @@ public final class IndexScheduler {
     /** How often all tenants are checked for work while workers ask for it. */
     private static final Duration ROUND = Duration.ofSeconds(5);
 
-    /** No call spends longer on listing tenants' files; the next one continues. */
+    /** The time limit for listing index files in one call. The next call continues the work. */
     private static final Duration LONGEST_CALL = Duration.ofSeconds(10);
 
     private static final Duration SEARCH_INTERVAL = Duration.ofHours(12);
@@ -50,19 +55,25 @@ public final class IndexScheduler {
     private final Map<TenantId, TenantIndexing> tenants = new ConcurrentHashMap<>();
     private final Map<UUID, Running> jobs = new ConcurrentHashMap<>();
 
-    /** Tenants that may need a job, in turn. Guards itself and {@link #roundDue}. */
+    /**
+     * A round-robin queue of tenants that may need a job. Also the lock for itself and {@link
+     * #roundDue}.
+     */
     private final SequencedSet<TenantId> waiting = new LinkedHashSet<>();
 
     private Instant roundDue = Instant.MIN;
 
-    /** When to look for files of tenants that have no blocks; for the thread that maintains. */
+    /**
+     * When to next look for index files of tenants without blocks. Used only by the maintenance
+     * thread.
+     */
     private Instant searchDue = Instant.MIN;
 
     /**
-     * What the scheduler works with.
+     * The scheduler's dependencies and settings.
      *
-     * @param quiet a tenant whose last block ended this long ago is not sending spans
-     * @param silence a job without a heartbeat for this long is given up
+     * @param quiet a tenant counts as idle if its last block ended this long ago
+     * @param silence a job is abandoned after this long without a heartbeat
      */
     public record Parts(
             IndexStore store,
@@ -75,7 +86,7 @@ public final class IndexScheduler {
 
     private record Running(BlockJob job, String worker, long heardNanos) {}
 
-    /** A scheduler that knows no files yet. */
+    /** Creates a scheduler, which lists each tenant's files on first use. */
     public IndexScheduler(Parts parts) {
         this.parts = parts;
     }
@@ -141,16 +152,16 @@ public final class IndexScheduler {
         }
     }
 
-    /** Whether a job is a running index job. The call is also its heartbeat. */
+    /** Records a heartbeat, and returns whether the job is a running index job. */
     public boolean isWanted(UUID job) {
         long now = parts.clocks().nanos();
         return jobs.computeIfPresent(job, (_, r) -> new Running(r.job, r.worker, now)) != null;
     }
 
     /**
-     * Takes the result of a job.
+     * Records the result of a job.
      *
-     * @return false if that is no running index job
+     * @return false if the job is not a running index job
      */
     public boolean report(UUID job, BlockJobResult result) {
         Running running = jobs.remove(job);
@@ -184,8 +195,8 @@ public final class IndexScheduler {
     }
 
     /**
-     * Gives up the jobs of dead workers, and deletes the files whose blocks are gone. For one
-     * thread, and only with an up-to-date block list.
+     * Abandons the jobs of dead workers, and deletes the index files of deleted blocks. Call it
+     * from one thread, and only with an up-to-date block list.
      *
      * @throws IOException if the tenants with index files cannot be listed
      */
@@ -203,17 +214,17 @@ public final class IndexScheduler {
         }
         tenants.forEach(
                 (tenant, indexing) -> {
-                    boolean maySurvey = !parts.clocks().hasPassed(LONGEST_CALL, began);
-                    attempt(tenant, () -> indexing.update(maySurvey));
+                    boolean mayRefresh = !parts.clocks().hasPassed(LONGEST_CALL, began);
+                    attempt(tenant, () -> indexing.update(mayRefresh));
                 });
         tenants.values().removeIf(TenantIndexing::isGone);
     }
 
     /**
-     * Deletes every file of a tenant that was made from other blocks than these, by a new listing.
+     * Lists a tenant's index files, and deletes each that covers a block outside {@code clean}.
      *
-     * @param clean blocks that are known to be without the traces of a redaction
-     * @return why such a file may still exist or appear; empty if none does
+     * @param clean blocks that are known not to contain the redacted traces
+     * @return why such a file may still exist or appear; empty if all are deleted
      */
     public Optional<String> erase(TenantId tenant, Set<UUID> clean) {
         try {

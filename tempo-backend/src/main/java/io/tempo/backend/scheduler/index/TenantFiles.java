@@ -23,58 +23,63 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The index files of one tenant: which there are, which must go, and the catalog that tells
- * queries. Times are those of the monotonic clock. {@link #catalog} is for any thread; the rest is
- * not thread-safe.
+ * Tracks a tenant's index files, deletes obsolete ones, and publishes the catalog for queries. All
+ * times come from the monotonic clock. Not thread-safe, except for {@link #catalog}.
  */
 final class TenantFiles {
 
-    /** Finds files that others have deleted, or that a lost worker has left. */
-    private static final Duration SURVEY_INTERVAL = Duration.ofHours(12);
+    /**
+     * How often the store is listed, to notice files that were deleted externally or left by a lost
+     * worker.
+     */
+    private static final Duration REFRESH_INTERVAL = Duration.ofHours(12);
 
-    /** Queries may still use a catalog that names a superseded file. */
+    /** How long a superseded file is kept, since queries may still use a catalog that lists it. */
     private static final Duration GRACE = Duration.ofMinutes(1);
 
     private final TenantId tenant;
     private final IndexStore store;
 
-    /** Day files that are out of the catalog but still stored, and since when. */
+    /** Day files that are still stored, with the time of their removal from the catalog. */
     private final Map<IndexEntry, Instant> superseded = new HashMap<>();
 
-    /** Null until the first survey. */
+    /** Null until the first refresh. */
     private volatile IndexCatalog catalog;
 
     private IndexCatalog published;
-    private Instant surveyDue = Instant.MIN;
+    private Instant refreshDue = Instant.MIN;
 
     TenantFiles(TenantId tenant, IndexStore store) {
         this.tenant = tenant;
         this.store = store;
     }
 
-    /** Empty until the first survey. */
+    /** Returns the catalog; empty until the first refresh. */
     Optional<IndexCatalog> catalog() {
         return Optional.ofNullable(catalog);
     }
 
-    boolean isSurveyDue(Instant now) {
-        return !now.isBefore(surveyDue);
+    boolean isRefreshDue(Instant now) {
+        return !now.isBefore(refreshDue);
     }
 
-    /** Notes that the store may differ from the catalog. */
-    void doubt() {
-        surveyDue = Instant.MIN;
+    /** Makes a refresh due, because the store may differ from the catalog. */
+    void invalidateCatalog() {
+        refreshDue = Instant.MIN;
     }
 
-    /** Lists the files, and deletes the indexes that were written after their block was deleted. */
-    void survey(KnownBlocks known, Instant now) throws IOException {
+    /**
+     * Rebuilds the catalog from a listing, and deletes indexes that were written after their block
+     * was deleted.
+     */
+    void refreshCatalog(KnownBlocks known, Instant now) throws IOException {
         catalog = store.survey(tenant).without(superseded::containsKey);
         published = null; // a former lease holder may have overwritten it
         Set<UUID> existing = known.blocks().ids();
         if (known.missing().isEmpty()) {
             Set<IndexEntry> orphans = new HashSet<>();
             for (IndexEntry file : catalog.entries()) {
-                // A new block has its index before a poll finds it.
+                // A new block is indexed before it appears in the block list.
                 if (!file.isDayFile()
                         && !existing.containsAll(file.blocks())
                         && !store.hasData(file)) {
@@ -83,18 +88,18 @@ final class TenantFiles {
             }
             delete(orphans::contains);
         }
-        surveyDue = now.plus(SURVEY_INTERVAL);
+        refreshDue = now.plus(REFRESH_INTERVAL);
     }
 
     void add(List<IndexEntry> files) {
-        if (catalog != null) { // else the first survey finds them
+        if (catalog != null) { // otherwise the first refresh finds them
             catalog = catalog.with(files);
         }
     }
 
     /**
-     * Brings the files in line with the blocks, and publishes the catalog if it has changed. A day
-     * file does not outlive any of its blocks, unless all that block's spans are in a live one.
+     * Deletes obsolete files, and publishes the catalog if it has changed. A day file is deleted
+     * with any of its blocks, unless a live block has all spans of the deleted one.
      *
      * @param mergesKeepAll false if merges drop expired traces
      */
@@ -116,7 +121,7 @@ final class TenantFiles {
         }
     }
 
-    /** Takes the day files out of the catalog whose live blocks are all in other files. */
+    /** Removes a day file from the catalog if other files cover all its live blocks. */
     private void supersede(TenantBlocks blocks, Instant now) {
         record Ranked(IndexEntry file, boolean isExpiring, List<UUID> live) {}
         List<Ranked> bestFirst = new ArrayList<>();
@@ -140,15 +145,15 @@ final class TenantFiles {
     }
 
     /**
-     * Whether a day file has a block that has expired, and is deleted with it. Such a file
-     * supersedes no file that lasts.
+     * Whether a day file covers an expired block, and will be deleted with it. Such a file must not
+     * supersede one that stays.
      */
     static boolean isExpiring(IndexEntry file, TenantBlocks blocks) {
         return file.blocks().stream().anyMatch(b -> !blocks.isLive(b) && !blocks.isReplaced(b));
     }
 
     /**
-     * Deletes files, also superseded ones.
+     * Deletes the matching files, including superseded ones.
      *
      * @throws IOException the first failure, after the other files are deleted
      */
@@ -187,7 +192,7 @@ final class TenantFiles {
         }
     }
 
-    /** Whether it is certain that nothing is stored. */
+    /** Whether the tenant is known to have no index files. */
     boolean isEmpty() {
         return IndexCatalog.EMPTY.equals(published) && superseded.isEmpty();
     }

@@ -28,13 +28,17 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * The index jobs and files of one tenant. Thread-safe; its lock is held while the store is used.
+ * Coordinates the index jobs and files of one tenant. Thread-safe; holds its lock during object
+ * store requests.
  */
 final class TenantIndexing {
 
     private static final Logger LOG = LoggerFactory.getLogger(TenantIndexing.class);
 
-    /** During an upgrade, such a worker reports the files that are to be made again as done. */
+    /**
+     * The failure reason when, during an upgrade, an older worker reports an outdated index as
+     * done.
+     */
     private static final String OLD_WORKER = "the backend-worker has an earlier version";
 
     private final TenantId tenant;
@@ -42,7 +46,7 @@ final class TenantIndexing {
     private final TenantFiles files;
     private final IndexPlanner planner;
 
-    /** The blocks of running jobs; none is in two. */
+    /** The input blocks of running jobs. A block is in at most one job. */
     private final Set<UUID> running = new HashSet<>();
 
     private final Map<UUID, Backoff> failures = new HashMap<>();
@@ -54,14 +58,14 @@ final class TenantIndexing {
         this.planner = new IndexPlanner(tenant, parts.compaction(), parts.quiet());
     }
 
-    /** Empty until the files were listed; does not wait for the lock. */
+    /** Returns the catalog without locking; empty until the files have been listed. */
     Optional<IndexCatalog> catalog() {
         return files.catalog();
     }
 
-    /** Begins a job, if one is needed, for blocks of at least some size. */
+    /** Starts the next job for blocks of at least {@code leastBytes}; empty if none is needed. */
     synchronized Optional<BlockJob> next(long leastBytes) throws IOException {
-        if (files.isSurveyDue(monotonic())) {
+        if (files.isRefreshDue(monotonic())) {
             update(true);
         }
         TenantBlocks blocks = parts.blocks().blocks(tenant);
@@ -114,7 +118,7 @@ final class TenantIndexing {
         // The job may have left files unreported, or have found some missing or damaged.
         if (!outdated.containsAll(left)
                 || !parts.blocks().blocks(tenant).ids().containsAll(ids(job.inputs()))) {
-            files.doubt();
+            files.invalidateCatalog();
         }
         if (!left.isEmpty() && !reason.isEmpty()) {
             Duration wait = Duration.ZERO;
@@ -137,28 +141,31 @@ final class TenantIndexing {
         return new Backoff(Duration.ofMinutes(2), Duration.ofDays(1));
     }
 
-    /** Deletes a file of a job that was given up; the index of an existing block may stay. */
+    /**
+     * Handles a file from an abandoned job. A day file is deleted; a block's index stays if the
+     * block exists.
+     */
     synchronized void discard(IndexEntry file) throws IOException {
         if (file.isDayFile()) {
             parts.store().delete(file);
         }
-        files.doubt();
+        files.invalidateCatalog();
         update(true);
     }
 
     /**
-     * Deletes the files whose blocks are gone.
+     * Deletes the index files of deleted blocks, and publishes the catalog.
      *
-     * @param maySurvey whether there is time to list the files, if that is due
+     * @param mayRefresh whether there is time to list the files, if a refresh is due
      */
-    synchronized void update(boolean maySurvey) throws IOException {
+    synchronized void update(boolean mayRefresh) throws IOException {
         KnownBlocks known = parts.blocks().known(tenant);
         try {
-            if (maySurvey && files.isSurveyDue(monotonic())) {
-                files.survey(known, monotonic());
+            if (mayRefresh && files.isRefreshDue(monotonic())) {
+                files.refreshCatalog(known, monotonic());
             }
         } finally {
-            // A survey also fails if a single file cannot be deleted.
+            // Update anyway: one undeletable file is enough to fail a refresh.
             if (files.catalog().isPresent()) {
                 files.update(known, !parts.compaction().dropsTraces(tenant), monotonic());
                 parts.sizes().indexed(tenant, files.catalog().orElseThrow(), known.blocks());
@@ -167,12 +174,12 @@ final class TenantIndexing {
         }
     }
 
-    /** As {@link IndexScheduler#erase}. */
+    /** Implements {@link IndexScheduler#erase} for this tenant. */
     synchronized Optional<String> erase(Set<UUID> clean) throws IOException {
         if (!clean.containsAll(running)) {
             return Optional.of("a worker is still indexing a block that had the traces");
         }
-        files.survey(parts.blocks().known(tenant), monotonic());
+        files.refreshCatalog(parts.blocks().known(tenant), monotonic());
         files.delete(file -> file.blocks().isEmpty() || !clean.containsAll(file.blocks()));
         files.publish();
         return Optional.empty();

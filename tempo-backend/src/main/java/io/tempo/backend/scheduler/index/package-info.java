@@ -1,6 +1,6 @@
 /**
- * Plans the jobs that make the indexes of blocks and day files, and deletes these when their blocks
- * go. Indexes are derived data, and making one twice does no harm, so nothing here is recorded in
- * the state store: a new lease holder lists what exists.
+ * Plans the jobs that build block indexes and day files, and deletes these files with their blocks.
+ * Indexes are derived data, and building one twice is harmless. So nothing here is recorded in the
+ * state store: a new lease holder lists the existing files.
  */
 package io.tempo.backend.scheduler.index;

@@ -31,7 +31,7 @@ public final class BlockDeleter {
     /** Small enough that a batch is deleted within seconds of its checks. */
     private static final int BATCH_BLOCKS = 128;
 
-    /** When this scheduler first saw each block whose mark has a later time than the clock. */
+    /** When this scheduler first saw each block whose compaction time is in the future. */
     private final Map<UUID, SeenMark> markedInFuture = new ConcurrentHashMap<>();
 
     private record SeenMark(String tenant, Instant marked, long seenNanos) {}
@@ -48,8 +48,9 @@ public final class BlockDeleter {
     }
 
     /**
-     * The compacted blocks of a tenant that cannot be restored. While the block list is incomplete,
-     * only those with a known successor: the others may be the last readable copy of their spans.
+     * Returns a tenant's compacted blocks that cannot be restored. While the block list is
+     * incomplete, it returns only those with a known successor, since the others may be the last
+     * readable copy of their spans.
      */
     public List<CompactedBlock> obsolete(TenantId tenant) throws IOException {
         FailedBlocks failed = new FailedBlocks();
@@ -86,12 +87,12 @@ public final class BlockDeleter {
         }
     }
 
-    /** Whether no running query can have planned to read a compacted block. */
+    /** Whether a block was compacted so long ago that no running query can still need it. */
     public boolean isDue(CompactedBlock block) {
         Instant now = context.clocks().now();
         Duration delay = context.settings().compactedRetention();
         if (block.compactedTime().isAfter(now)) {
-            // A clock that was ahead has marked it, perhaps by years. Count running time instead.
+            // The marking clock was ahead, perhaps by years. Count running time instead.
             UUID id = block.meta().blockId();
             SeenMark mark =
                     new SeenMark(
@@ -108,12 +109,12 @@ public final class BlockDeleter {
     }
 
     /**
-     * Deletes compacted blocks in batches, except those that are in a job, that the store has as
-     * live, or whose successor is missing. The meta is deleted last, so a block whose deletion
-     * fails stays listed and is tried again.
+     * Deletes compacted blocks in batches. Skips blocks that are in a job, are live in the store,
+     * or lack their successor. The meta is deleted last, so a block whose deletion fails stays
+     * listed and is retried.
      *
-     * @throws IOException the first failure, after all blocks are deleted that neither have failed
-     *     nor replace one that has
+     * @throws IOException the first failure. All other blocks are still deleted, except the
+     *     successors of failed ones
      */
     public void delete(TenantId tenant, List<CompactedBlock> blocks) throws IOException {
         FailedBlocks failed = new FailedBlocks();
@@ -128,14 +129,14 @@ public final class BlockDeleter {
      */
     long delete(TenantId tenant, List<BlockMeta> blocks, FailedBlocks failed) throws IOException {
         record(tenant, blocks, failed);
-        // Inputs before their successors, which then have no markers to remove.
+        // Delete inputs first, so that no successor markers remain to be removed later.
         Map<Integer, List<BlockMeta>> byLevel =
                 new TreeMap<>(
                         blocks.stream().collect(Collectors.groupingBy(BlockMeta::compactionLevel)));
         long bytes = 0;
         for (List<BlockMeta> level : byLevel.values()) {
             List<BlockMeta> free = level.stream().filter(b -> !failed.holdBack(b)).toList();
-            // The inputs of a merge are neighbours in time, and share the check of their successor.
+            // Sort by time, so that the inputs of a merge share a batch and one successor check.
             for (List<BlockMeta> some :
                     Lists.partition(RetentionPlan.oldestFirst(free), BATCH_BLOCKS)) {
                 bytes +=
@@ -147,7 +148,10 @@ public final class BlockDeleter {
         return bytes;
     }
 
-    /** Only blocks of received spans can be written a second time under their id. */
+    /**
+     * Records the IDs of deleted level-0 blocks, since only those can be uploaded again under the
+     * same ID.
+     */
     private void record(TenantId tenant, List<BlockMeta> blocks, FailedBlocks failed)
             throws IOException {
         List<UUID> received =

@@ -34,11 +34,11 @@ public final class BlockMarker {
     }
 
     /**
-     * Marks blocks as compacted; may be repeated.
+     * Marks blocks as compacted. Idempotent.
      *
-     * @param successor the block that has their spans; empty if all were dropped
+     * @param successor the block that has their spans; empty if all spans were dropped
      * @param added published blocks that replace them
-     * @throws IOException if one could not be marked; those before it are
+     * @throws IOException if a block could not be marked; earlier ones stay marked
      */
     public void replace(
             TenantId tenant,

@@ -30,7 +30,7 @@ final class ClockWatch {
         this.lastNanos = clocks.nanos();
     }
 
-    /** Whether the clock has not jumped in the last hour, or since the start. */
+    /** Whether no clock jump was detected in the last hour of running time. */
     synchronized boolean isSteady() {
         Instant now = clocks.now();
         long nanos = clocks.nanos();

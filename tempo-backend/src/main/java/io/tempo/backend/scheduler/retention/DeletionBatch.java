@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Deletes some compacted blocks together, so that they share requests. All blocks finish a step
- * before the next begins, and a block for which a step fails takes no further one. For one use.
+ * Deletes a batch of compacted blocks with shared requests. Each step completes for all blocks
+ * before the next begins, and a block whose step fails leaves the batch. Use each instance once.
  */
 final class DeletionBatch {
 
@@ -40,7 +40,7 @@ final class DeletionBatch {
 
     private final FailedBlocks failed;
 
-    /** A block, the block that it is linked to, and its objects. */
+    /** A block with its successor and its stored objects. */
     private record Folder(BlockMeta block, Optional<UUID> successor, List<ObjectInfo> objects) {
         UUID id() {
             return block.blockId();
@@ -84,7 +84,7 @@ final class DeletionBatch {
             return 0;
         }
         stateStore.check();
-        // Without these markers, nothing makes a partly deleted block live again.
+        // Remove the markers first, so that a partly deleted block cannot be restored.
         forEach(List.copyOf(folders.values()), Folder::id, this::unlinkPredecessors);
         deleteObjects(folder -> folder.successor.stream().map(_ -> key(folder, Successors.MARKER)));
         forEach(List.copyOf(folders.values()), Folder::id, this::removeExpiry);
@@ -138,7 +138,9 @@ final class DeletionBatch {
         }
     }
 
-    /** A block lost this marker when it got its successor, unless it was stranded afterwards. */
+    /**
+     * Removes the expiry marker. A block with a successor has one only if it was stranded later.
+     */
     private void removeExpiry(Folder folder) throws IOException {
         if (folder.successor.isEmpty() || folder.has(ExpiredBlocks.MARKER)) {
             expired.removeMarker(tenant, folder.id());

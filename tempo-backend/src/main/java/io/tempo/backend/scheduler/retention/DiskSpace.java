@@ -21,8 +21,8 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Keeps space free on the local disk that holds the blocks. Any thread may call {@link
- * #hasRoomFor}; {@link #makeRoom} is for one thread.
+ * Keeps space free on the local disk that holds the blocks. {@link #hasRoomFor} is thread-safe, and
+ * {@link #makeRoom} is not.
  */
 public final class DiskSpace {
 
@@ -31,13 +31,18 @@ public final class DiskSpace {
     /** A disk is nearly full with less free space than this, or than a tenth of a small disk. */
     private static final long MAX_RESERVED = 2L << 30;
 
-    /** Deleting pauses after this many blocks in a row freed nothing. One may be other writers. */
+    /**
+     * Deletion pauses after this many consecutive blocks freed no space. A single such case may be
+     * due to other writers.
+     */
     private static final int FUTILE_DELETIONS = 2;
 
-    /** A deletion counts if this share of its bytes shows up as free space. */
+    /** A deletion is effective if free space grows by this fraction of the deleted bytes. */
     private static final double FREED_SHARE = 0.25;
 
-    /** If no block can be deleted, not all of them must expire in the attempt. */
+    /**
+     * Ends a pass after this many failures, so that failing deletions do not expire every block.
+     */
     private static final int MAX_FAILURES = 8;
 
     private final SchedulerStateStore stateStore;
@@ -47,7 +52,9 @@ public final class DiskSpace {
     private final Backoff pause = new Backoff(Duration.ofMinutes(10), Duration.ofDays(1));
     private int futile;
 
-    /** Free bytes that end a pause: some file systems free the space of a file with a delay. */
+    /**
+     * A pause ends early at this much free space, since some file systems free space with a delay.
+     */
     private long resumeAtBytes;
 
     public DiskSpace(
@@ -143,7 +150,10 @@ public final class DiskSpace {
         }
     }
 
-    /** Checks that a deletion has raised the free space to the expected bytes. */
+    /**
+     * Returns false, and starts a pause, if deletions repeatedly fail to raise the free bytes to
+     * {@code expected}.
+     */
     private boolean mayContinue(long expected) throws IOException {
         if (usable() >= expected) {
             futile = 0;

@@ -35,11 +35,11 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Blocks that retention has taken out of queries and that can still be restored. Such a block is
+ * Manages expired blocks, which are hidden from queries but can still be restored. Such a block is
  * marked as compacted and has an object {@value #MARKER}: {@code {"reason": …, "hold": …}}.
  *
- * <p>Only blocks with a marker are restored. A block loses its marker before another one replaces
- * it, so retention never brings merged or redacted blocks back. Thread-safe.
+ * <p>Only blocks with this marker are restored. The marker is removed before another block replaces
+ * the block, so retention never restores merged or redacted blocks. Thread-safe.
  */
 public final class ExpiredBlocks {
 
@@ -53,7 +53,7 @@ public final class ExpiredBlocks {
     private final JobLock jobLock;
     private final Successors successors;
 
-    /** The markers of compacted blocks; empty for a block that has none. */
+    /** Caches the markers of compacted blocks; empty for a block without one. */
     private final Map<TenantId, Map<UUID, Optional<Expiry>>> markers = new ConcurrentHashMap<>();
 
     /**
@@ -63,7 +63,7 @@ public final class ExpiredBlocks {
      * @param hold id of the hold that delays the deletion; null for none
      */
     public record Expiry(String reason, UUID hold) {
-        /** Of a block that no policy has expired; see {@link #adoptStranded}. */
+        /** The marker of a stranded block, which no policy expired; see {@link #adoptStranded}. */
         static final Expiry STRANDED = new Expiry("its meta or its successor was lost", null);
     }
 
@@ -79,7 +79,7 @@ public final class ExpiredBlocks {
         }
     }
 
-    /** Has read no marker yet. */
+    /** Creates an instance, which reads markers on demand. */
     public ExpiredBlocks(
             SchedulerStateStore stateStore, SchedulerContext context, JobLock jobLock) {
         this.stateStore = stateStore;
@@ -179,7 +179,7 @@ public final class ExpiredBlocks {
                 .put(BlockStore.key(tenant, block, MARKER), Json.MAPPER.writeValueAsBytes(json));
     }
 
-    /** Takes a live block out of queries; false if it is in a job or no longer live. */
+    /** Expires a live block; returns false if it is in a job or no longer live. */
     boolean expire(TenantId tenant, BlockMeta block, Expiry expiry) throws IOException {
         UUID id = block.blockId();
         synchronized (jobLock) {
@@ -194,7 +194,7 @@ public final class ExpiredBlocks {
         }
     }
 
-    /** Publishes a block that was rewritten from an expired one, as expired. May be repeated. */
+    /** Publishes the rewrite of an expired block, also as expired. Idempotent. */
     public void publish(TenantId tenant, BlockMeta block, Expiry expiry) throws IOException {
         write(tenant, block.blockId(), expiry);
         String meta = BlockStore.key(tenant, block.blockId(), BlockStore.COMPACTED_META);
@@ -203,8 +203,8 @@ public final class ExpiredBlocks {
     }
 
     /**
-     * Makes the {@linkplain StrandedBlocks stranded blocks} of a tenant expired ones. So there is
-     * one way by which blocks become live again, and open redactions rewrite them first.
+     * Marks a tenant's {@linkplain StrandedBlocks stranded blocks} as expired. They are then
+     * restored like any expired block, which lets open redactions rewrite them first.
      */
     void adoptStranded(TenantId tenant) throws IOException {
         KnownBlocks known = context.blocks().known(tenant);
@@ -247,7 +247,7 @@ public final class ExpiredBlocks {
                 return false;
             }
             stateStore.check();
-            // A life-cycle rule may be deleting the block, and would spare its new meta.
+            // Lets Orphans clean up if a bucket lifecycle rule deletes all but the new meta.
             store.objects().put(BlockStore.key(tenant, id, BlockStore.RESTORED), new byte[0]);
             try {
                 store.objects()

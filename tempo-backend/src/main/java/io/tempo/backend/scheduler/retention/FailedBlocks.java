@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The blocks for which a step of retention has failed in one pass. A fault on one object can last,
- * so the pass continues with the other blocks and reports the failure at its end. Thread-safe.
+ * Collects the blocks for which a retention step failed in one pass. A failure of one object can be
+ * permanent, so the pass continues with the other blocks and reports it at the end. Thread-safe.
  */
 final class FailedBlocks {
     private final Set<UUID> blocks = new HashSet<>();
@@ -47,8 +47,9 @@ final class FailedBlocks {
     }
 
     /**
-     * Whether a block has failed or replaces one that has. Without its successor, a replaced block
-     * could be taken for the only copy of its spans. A block that is held back counts as failed.
+     * Whether a block must be skipped, because it or a block that it replaces has failed. Without
+     * its successor, a replaced block could be mistaken for the only copy of its spans. A skipped
+     * block is recorded as failed too.
      */
     synchronized boolean holdBack(BlockMeta block) {
         if (!blocks.isEmpty() && block.replaces().stream().anyMatch(blocks::contains)) {

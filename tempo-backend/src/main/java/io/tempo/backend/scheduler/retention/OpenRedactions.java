@@ -4,10 +4,10 @@ import io.tempo.core.model.TenantId;
 
 import java.util.UUID;
 
-/** What retention must know of redactions that are not done. */
+/** Tells retention about unfinished redactions. */
 public interface OpenRedactions {
 
-    /** Whether the tenant has any. */
+    /** Whether the tenant has an unfinished redaction. */
     boolean isOpen(TenantId tenant);
 
     /** Whether an expired block may become visible to queries again. */

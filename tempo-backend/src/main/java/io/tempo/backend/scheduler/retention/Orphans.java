@@ -50,7 +50,7 @@ final class Orphans {
         Set<UUID> before = found.getOrDefault(tenant, Set.of());
         found.put(tenant, now);
         if (!now.isEmpty() && context.recent().awaitsTakeover()) {
-            // The log of a dead instance may have the commit of such a block.
+            // A dead replica's log may still hold the commit of one of these blocks.
             return;
         }
         for (UUID block : now) {

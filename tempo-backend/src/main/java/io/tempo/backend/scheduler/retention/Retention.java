@@ -50,7 +50,7 @@ public final class Retention {
     private final BlockDeleter deleter;
     private final Orphans orphans;
 
-    /** Tenants for which the log has said that the default retention spares blocks. */
+    /** Tenants for which {@link #logSpared} has already logged its message. */
     private final Set<TenantId> spareLogged = new HashSet<>();
 
     private boolean deletionIsDue = true;
@@ -86,7 +86,7 @@ public final class Retention {
                 context.clocks().hasPassed(context.settings().retentionInterval(), deletedAt);
         Set<TenantId> unreadable = new HashSet<>();
         List<RetentionPlan.Tenant> tenants = tenants(unreadable);
-        // In this order, so that a jump of the clock cannot be in the time and go unnoticed.
+        // Read the time before checking the clock, so that the check sees any jump in it.
         Instant now = context.clocks().now();
         boolean steady = holds.isClockSteady();
         RetentionPlan plan =
@@ -183,7 +183,8 @@ public final class Retention {
     private void restore(RetentionPlan.Tenant tenant, RetentionPlan plan) throws IOException {
         List<BlockMeta> restored = new ArrayList<>();
         for (Expired block : tenant.expired()) {
-            // A stranded block expires afterwards if it must, with the usual delays.
+            // Stranded blocks are always restored. If too old, they then expire with the usual
+            // delays.
             if ((block.isStranded() || plan.keeps(block.meta()))
                     && redactions.allowsRestoring(tenant.id(), block.meta().blockId())) {
                 stateStore.check();
@@ -208,14 +209,15 @@ public final class Retention {
         }
         if (tenant.expired().stream()
                 .anyMatch(b -> b.isStranded() && restored.contains(b.meta()))) {
-            // Answers are partial until the blocks are listed again.
+            // Query results are partial until the block list is refreshed.
             context.blocks().refresh(tenant.id(), Set.of(restored.getFirst().blockId()));
         }
     }
 
     /**
-     * Marks blocks that a live block replaces and no commit covers. A live-store that was killed
-     * before it had recorded a flush uploads the block again, possibly after it was merged.
+     * Marks blocks as compacted if a live block replaces them and no job will mark them. This
+     * happens when a live-store is killed before it records a flush, and uploads the block again
+     * after it was merged.
      */
     private void markReplaced(TenantId tenant, FailedBlocks failed) throws IOException {
         Set<UUID> busy = stateStore.state().busy();
@@ -313,7 +315,7 @@ public final class Retention {
         List<CompactedBlock> blocks =
                 new ArrayList<>(deleter.obsolete(tenant.id(), tenant.failed()));
         if (redactions.isOpen(tenant.id())) {
-            // A block without a successor still tells live-stores to leave out their copy of it.
+            // Keep blocks without a successor: they tell live-stores to hide their local copy.
             TenantBlocks listed = context.blocks().blocks(tenant.id());
             blocks.removeIf(block -> !listed.isReplaced(block.meta().blockId()));
         }

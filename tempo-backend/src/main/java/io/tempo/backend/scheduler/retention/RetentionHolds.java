@@ -42,13 +42,13 @@ public final class RetentionHolds {
 
     private static final Logger LOG = LoggerFactory.getLogger(RetentionHolds.class);
 
-    /** The share of a tenant's bytes from which an expiry is held. */
+    /** Deletion is delayed if more than this fraction of a tenant's bytes expires at once. */
     private static final double BULK_SHARE = 0.1;
 
-    /** A longer outage cannot be told from a clock that is ahead. */
+    /** A longer outage is treated as a clock jump, since the two look the same. */
     private static final Duration SHORT_OUTAGE = Duration.ofMinutes(15);
 
-    /** The detail of a stored hold, by which it is recognized. */
+    /** Identifies this kind of hold in the stored state, so the text must not change. */
     private static final String CHANGED_QUERIES =
             "trace_retention may match other traces than in version 0.11";
 
@@ -56,7 +56,9 @@ public final class RetentionHolds {
     private final SchedulerContext context;
     private final ClockWatch clock;
 
-    /** Monotonic time of the takeover, or of the last pass that was recorded since. */
+    /**
+     * The monotonic time of the last recorded pass, or of acquiring the lease if there was none.
+     */
     private volatile long recordedAt;
 
     private long countedAt;
@@ -77,7 +79,9 @@ public final class RetentionHolds {
         return clock.isSteady();
     }
 
-    /** The settings that decide a tenant's retention, as text that changes when they do. */
+    /**
+     * Describes a tenant's retention settings. The text is stored, and compared to detect changes.
+     */
     String describe(CompactionPolicy policy) {
         if (policy.disabled()) {
             return "compaction_disabled";
@@ -101,7 +105,10 @@ public final class RetentionHolds {
         return text.toString();
     }
 
-    /** Whether more time has passed on the wall clock than schedulers have seen pass. */
+    /**
+     * Whether the wall clock has advanced further since the last pass than running time and a short
+     * outage explain.
+     */
     private boolean hasGap(Instant now) {
         Instant lastPass = state().lastPass();
         Duration explained =
@@ -113,8 +120,9 @@ public final class RetentionHolds {
     }
 
     /**
-     * The time by which traces must have expired to be dropped from a tenant's blocks. Rewriting a
-     * block cannot be undone, so it waits for holds, and for the pass that may begin one.
+     * Returns the cutoff for dropping traces: only those that expired before it may be dropped. A
+     * rewrite cannot be undone, so the cutoff does not advance during a hold, or before a pass that
+     * may start one.
      */
     public Instant trustedTime(TenantId tenant, CompactionPolicy policy) {
         Instant now = context.clocks().now();
@@ -157,7 +165,7 @@ public final class RetentionHolds {
     }
 
     /**
-     * Begins the holds that a plan calls for, and records the pass. Call it before blocks expire.
+     * Starts the holds that a plan requires, and records the pass. Call it before expiring blocks.
      *
      * @param isDue whether to record the time of the pass even if nothing has changed
      */
@@ -173,7 +181,7 @@ public final class RetentionHolds {
         String common = describe(context.policy().apply(TenantId.SINGLE_TENANT));
         Map<String, String> policies = new HashMap<>(Map.of(RetentionState.OTHER_TENANTS, common));
         List<Hold> holds = new ArrayList<>(before.holds());
-        // Under a common size limit, the policy of one tenant decides on the blocks of others.
+        // With a shared size limit, one tenant's policy can expire other tenants' blocks.
         Optional<String> ofAny =
                 context.settings().maxBytes() == 0
                         ? Optional.empty()
@@ -224,7 +232,7 @@ public final class RetentionHolds {
             }
         }
         RetentionState after = before.withHolds(holds);
-        // With an unsteady clock the pass is incomplete: the next steady one must see the change.
+        // Do not record a pass after a clock jump: the next normal pass must still see the change.
         boolean recorded =
                 clockIsSteady
                         && (isDue
@@ -238,9 +246,9 @@ public final class RetentionHolds {
     }
 
     /**
-     * Up to 0.9, a changed rule skipped the blocks that were rewritten before the change. Up to
-     * 0.10, all rules skipped vParquet3 blocks. Their traces expire after an upgrade although the
-     * configuration is the same, so this is delayed however few they are.
+     * Delays the deletion of traces that earlier releases skipped, however few, since they expire
+     * without a configuration change. Up to 0.9, a changed rule skipped blocks that were already
+     * rewritten. Up to 0.10, all rules skipped vParquet3 blocks.
      */
     private Optional<Hold> holdForSkippedTraces(RetentionPlan.Tenant tenant, Instant now) {
         RetentionPolicy policy = tenant.policy().retention();
@@ -279,8 +287,9 @@ public final class RetentionHolds {
     }
 
     /**
-     * Some queries find other traces than up to 0.11. A rule that finds fewer lets traces expire
-     * just as one that finds more, and no metadata tells how many, so each such rule is held.
+     * Delays deletion if a rule's query may match other traces than it did up to 0.11. Both more
+     * and fewer matches can expire traces, and metadata cannot tell how many, so any such rule
+     * starts a hold.
      */
     private Optional<Hold> holdForChangedQueries(RetentionPlan.Tenant tenant) {
         List<Integer> rules = changedRules(tenant);
@@ -299,7 +308,10 @@ public final class RetentionHolds {
         return holdAfterUpgrade(tenant, CHANGED_QUERIES);
     }
 
-    /** Positions from 1. The queries themselves may name personal data, so they are not logged. */
+    /**
+     * Returns the 1-based positions of the affected rules. Their queries may contain personal data,
+     * so they are not logged.
+     */
     private static List<Integer> changedRules(RetentionPlan.Tenant tenant) {
         List<Limits.TraceRetention> rules = tenant.policy().retention().traces();
         return IntStream.rangeClosed(1, rules.size())
@@ -334,7 +346,9 @@ public final class RetentionHolds {
                                         policy));
     }
 
-    /** Restarts the holds that expired blocks name, after the scheduler's state was deleted. */
+    /**
+     * Recreates the holds that expired blocks refer to, after the scheduler's state was deleted.
+     */
     private List<Hold> lostHolds(RetentionPlan.Tenant tenant) {
         return tenant.expired().stream()
                 .map(block -> block.expiry().hold())
@@ -412,7 +426,9 @@ public final class RetentionHolds {
         }
     }
 
-    /** The hold for changed queries also protects the traces that expire while it lasts. */
+    /**
+     * Whether the hold for changed queries must stay, to protect traces that expire before it ends.
+     */
     private boolean awaitsReview(RetentionPlan.Tenant tenant) {
         return state().holds(tenant.id()).stream().anyMatch(h -> h.detail().equals(CHANGED_QUERIES))
                 && !changedRules(tenant).isEmpty();

@@ -21,8 +21,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Decides which blocks the policies do not keep, by age and then by size. Live and expired blocks
- * are judged together, so that one decision both expires and restores.
+ * Decides which blocks exceed their retention, by age and then by size. Live and expired blocks are
+ * evaluated together, so the same plan decides what expires and what is restored.
  */
 public final class RetentionPlan {
 
@@ -32,7 +32,8 @@ public final class RetentionPlan {
     /**
      * The policy and the blocks of a tenant.
      *
-     * @param failed in this pass; a block whose marker is unreadable is not among the expired
+     * @param failed the failures of this pass; a block with an unreadable marker is missing from
+     *     {@code expired}
      */
     record Tenant(
             TenantId id,
@@ -50,11 +51,11 @@ public final class RetentionPlan {
     }
 
     /**
-     * Plans a pass.
+     * Plans a retention pass.
      *
-     * @param maxBytes of all tenants together, 0 for no limit. Tenants with compaction disabled do
-     *     not count: their excess would cost the others their blocks
-     * @param since as {@link RetentionState#since}
+     * @param maxBytes the limit for all tenants together; 0 for none. Tenants with compaction
+     *     disabled are not counted, since their excess would expire other tenants' blocks
+     * @param since see {@link RetentionState#since}
      * @param clockIsSteady if false, no live block expires by age
      */
     public RetentionPlan(
@@ -96,7 +97,10 @@ public final class RetentionPlan {
                         policy.traces().isEmpty() ? "" : ", and no trace_retention is longer");
     }
 
-    /** Rejects the oldest blocks until the rest fits, and returns the rest. */
+    /**
+     * Plans to expire the oldest blocks until the rest fit into {@code maxBytes}, and returns the
+     * rest.
+     */
     private List<BlockMeta> limit(List<BlockMeta> blocks, long maxBytes, String key) {
         long excess = sizes.of(blocks) - maxBytes;
         if (maxBytes == 0 || excess <= 0) {

@@ -35,7 +35,7 @@ final class Successors {
         this.store = context.store();
     }
 
-    /** Names the successor of a block that is about to be marked as compacted. */
+    /** Records the successor of a block that is about to be marked as compacted. */
     void link(TenantId tenant, UUID block, UUID successor) throws IOException {
         store.objects()
                 .put(
@@ -43,14 +43,17 @@ final class Successors {
                         successor.toString().getBytes(StandardCharsets.US_ASCII));
     }
 
-    /** Ensures that a block has a link, so that it is reported and kept until it is unlinked. */
+    /**
+     * Links an unlinked block to a nonexistent successor, so that it is reported and kept until it
+     * is unlinked.
+     */
     void linkToNothing(TenantId tenant, UUID block) throws IOException {
         if (!store.has(tenant, block, MARKER)) {
             link(tenant, block, new UUID(0, 0));
         }
     }
 
-    /** Ensures that a block does not become live again for lack of a successor. */
+    /** Removes a block's link, so that a missing successor does not cause it to be restored. */
     void unlink(TenantId tenant, UUID block) throws IOException {
         // Deleting a missing object would add a delete marker to a versioned bucket.
         if (store.has(tenant, block, MARKER)) {
@@ -58,7 +61,7 @@ final class Successors {
         }
     }
 
-    /** The blocks that may be linked to a block, and must be unlinked before it goes. */
+    /** Returns the blocks that may link to this one, and must be unlinked before it is deleted. */
     Set<UUID> predecessors(TenantId tenant, BlockMeta block) {
         KnownBlocks known = context.blocks().known(tenant);
         Set<UUID> linked = new LinkedHashSet<>(block.replaces());
@@ -68,7 +71,7 @@ final class Successors {
         return linked;
     }
 
-    /** An interrupted copy can leave a file out, or cut it short. */
+    /** Whether the data file has its full size. An interrupted copy can omit or truncate it. */
     private boolean hasAllData(TenantId tenant, UUID block) throws IOException {
         try {
             BlockMeta meta =
@@ -82,14 +85,14 @@ final class Successors {
         }
     }
 
-    /** What the store has of a successor. */
+    /** The state of a successor in the store. */
     enum Presence {
         COMPLETE,
         INCOMPLETE,
         MISSING
     }
 
-    /** Asks the store about a successor. */
+    /** Checks whether a successor is completely stored. */
     Presence presence(TenantId tenant, UUID successor) throws IOException {
         if (!store.hasMeta(tenant, successor)) {
             return Presence.MISSING;
@@ -97,7 +100,7 @@ final class Successors {
         return hasAllData(tenant, successor) ? Presence.COMPLETE : Presence.INCOMPLETE;
     }
 
-    /** Whether the spans of a compacted block that names a successor are safe without it. */
+    /** Whether a compacted block can be deleted because another block has its spans. */
     boolean allowDeleting(TenantId tenant, UUID block, UUID successor, Presence presence) {
         if (presence != Presence.MISSING) {
             return presence == Presence.COMPLETE;

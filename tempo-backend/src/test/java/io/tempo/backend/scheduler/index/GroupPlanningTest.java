@@ -96,7 +96,7 @@ class GroupPlanningTest {
     }
 
     private void addHistory(Duration length, Duration between) throws IOException {
-        files.survey(known(), now);
+        files.refreshCatalog(known(), now);
         List<IndexEntry> indexes = new ArrayList<>();
         for (Instant end = now.minus(length); end.isBefore(now); end = end.plus(between)) {
             indexes.add(addBlock(end, LARGE));

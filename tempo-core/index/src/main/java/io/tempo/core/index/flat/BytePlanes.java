@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * Unsigned numbers stored by byte: the lowest bytes of all, then the next, up to the highest that
- * any of them uses. Such planes compress well, and any row can be read without the others.
+ * Unsigned integers stored as byte planes: the lowest byte of every value, then the second byte of
+ * every value, up to the highest byte in use. Planes compress well, and allow random access by row.
  * Immutable.
  *
  * <p>Source: the encoding {@code BYTE_STREAM_SPLIT} of Apache Parquet.
@@ -23,7 +23,7 @@ final class BytePlanes {
         this.rows = rows;
     }
 
-    /** Encodes the numbers from one row to before another; zeros alone take no bytes. */
+    /** Encodes the rows in {@code [from, to)}. The result is empty if all values are zero. */
     static byte[] encode(long[] numbers, int from, int to) {
         long used = 0;
         for (int row = from; row < to; row++) {
@@ -40,7 +40,7 @@ final class BytePlanes {
         return bytes;
     }
 
-    /** Reads some rows into an array that has zeros from {@code at} on. */
+    /** Decodes the wanted rows into {@code out}, which must be zero from index {@code at} on. */
     void read(int[] wanted, long[] out, int at) {
         for (int base = 0, shift = 0; base < bytes.length; base += rows, shift += Byte.SIZE) {
             for (int i = 0; i < wanted.length; i++) {
@@ -49,7 +49,7 @@ final class BytePlanes {
         }
     }
 
-    /** Adds the number of each row. */
+    /** Adds each row's value to {@code sums[row]}. */
     void addTo(long[] sums) {
         for (int base = 0, shift = 0; base < bytes.length; base += rows, shift += Byte.SIZE) {
             for (int row = 0; row < rows; row++) {

@@ -17,10 +17,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntUnaryOperator;
 
-/** The value of each code of a column, and the chunks in which the code occurs. Immutable. */
+/** Maps each code of a column to its value, and to the chunks in which it occurs. Immutable. */
 final class Dictionary {
 
-    /** Of an attribute that no span has. */
+    /** The dictionary of an attribute that no span has. */
     static final Dictionary ABSENT =
             new Dictionary(
                     new AttributeColumn(new byte[1], new long[1], ByteStrings.EMPTY, new long[0]),
@@ -39,22 +39,25 @@ final class Dictionary {
         return chunks.length;
     }
 
-    /** One row for each code. */
+    /** The values, indexed by code. */
     AttributeColumn values() {
         return values;
     }
 
-    /** A bit for each chunk that may have a code; chunk {@code c} has bit {@code c % 64}. */
+    /**
+     * Returns a bit mask of the chunks that may contain a code; chunk {@code c} has bit {@code c %
+     * 64}.
+     */
     long chunks(int code) {
         return chunks[code];
     }
 
-    /** The values of some codes. They replace the codes in the array. */
+    /** Decodes codes into a column, overwriting {@code codes} with the values. */
     AttributeColumn lookUp(long[] codes) {
         return gather(values, codes);
     }
 
-    /** Some rows of a column. Their values replace their numbers in the array. */
+    /** Selects the rows that {@code codes} lists, overwriting that array with their values. */
     static AttributeColumn gather(AttributeColumn values, long[] codes) {
         byte[] types = new byte[codes.length];
         for (int row = 0; row < codes.length; row++) {
@@ -64,7 +67,7 @@ final class Dictionary {
         return new AttributeColumn(types, codes, values.strings(), values.elements());
     }
 
-    /** Values that are all strings, as a column of text. */
+    /** Converts a column that contains only strings to a string column. */
     static StringColumn texts(AttributeColumn values) {
         int[] ids = new int[values.types().length];
         Arrays.setAll(ids, row -> (int) values.values()[row]);
@@ -72,11 +75,11 @@ final class Dictionary {
     }
 
     /**
-     * The content of a dictionary's page.
+     * Encodes a dictionary page.
      *
-     * @param values as {@link DictionaryBuilder#values}
-     * @param numberOfCode which of these a code stands for
-     * @param chunks for each code, as {@link #chunks}
+     * @param values the result of {@link DictionaryBuilder#values}
+     * @param numberOfCode maps a code to its index in {@code values}
+     * @param chunks the {@linkplain #chunks chunk mask} of each code
      */
     static byte[] encode(ByteStrings values, IntUnaryOperator numberOfCode, long[] chunks) {
         PageOutput out = new PageOutput();

@@ -5,15 +5,18 @@ import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.index.file.PageOutput;
 import io.tempo.core.model.ValueType;
 
-/** Numbers the distinct values of a column from 1; 0 stands for no value. Not thread-safe. */
+/**
+ * Assigns IDs, starting at 1, to the distinct values of a column; 0 means no value. Not
+ * thread-safe.
+ */
 final class DictionaryBuilder {
 
-    /** In place of a number: the column has too many values. */
+    /** Returned instead of an ID when the dictionary exceeds its limits. */
     static final int FULL = -1;
 
     private static final int RECENT_BITS = 12;
 
-    /** Allowed for each value, on average. */
+    /** The dictionary's size limit is this many bytes times {@code maxValues}. */
     private static final int VALUE_BYTES = 64;
 
     private final ByteStrings strings;
@@ -22,19 +25,22 @@ final class DictionaryBuilder {
     private final ByteDictionary encoded = new ByteDictionary(64);
     private final PageOutput out = new PageOutput();
 
-    // Most values were seen shortly before, and need not be encoded again.
+    // A cache of recent values: most values repeat soon, and need not be encoded again.
     private final byte[] recentTypes = new byte[1 << RECENT_BITS];
     private final long[] recentValues = new long[1 << RECENT_BITS];
     private final int[] recentNumbers = new int[1 << RECENT_BITS];
 
-    /** For values that point into these strings and elements, as {@link ValueType} says. */
+    /**
+     * Creates a builder for values that refer to these strings and array elements; see {@link
+     * ValueType}.
+     */
     DictionaryBuilder(ByteStrings strings, long[] elements, int maxValues) {
         this.strings = strings;
         this.elements = elements;
         this.maxValues = maxValues;
     }
 
-    /** The number of a value, or {@link #FULL}. */
+    /** Returns a value's ID, adding the value if it is new, or {@link #FULL}. */
     int number(byte type, long value) {
         int slot = (int) ((value * 0x9E3779B97F4A7C15L) >>> (Long.SIZE - RECENT_BITS));
         if (recentValues[slot] != value || recentTypes[slot] != type) {
@@ -69,7 +75,7 @@ final class DictionaryBuilder {
         }
     }
 
-    /** The encoded values by number. */
+    /** The encoded values, indexed by ID. */
     ByteStrings values() {
         return encoded.strings();
     }

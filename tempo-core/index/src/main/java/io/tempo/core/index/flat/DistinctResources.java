@@ -7,17 +7,18 @@ import java.util.Optional;
 import java.util.function.IntUnaryOperator;
 
 /**
- * Finds the distinct resources of a row group, which stores a copy for each trace. All begin as
- * one, and each attribute divides those that differ in it. Not thread-safe.
+ * Deduplicates the resources of a row group, which stores a copy for each trace. Uses partition
+ * refinement: all resources start in one class, and each attribute splits the classes whose members
+ * differ in it. Not thread-safe.
  */
 final class DistinctResources {
 
     static final int MAX = 1 << 15;
 
-    /** For each stored resource, the number of its distinct one. */
+    /** Maps each stored resource to the ID of its distinct resource. */
     private int[] numbers;
 
-    /** For each distinct resource, the one that it was divided from. */
+    /** For each distinct resource, the one from which it was split. */
     private final int[] origins = new int[MAX];
 
     private int count = 1;
@@ -35,10 +36,11 @@ final class DistinctResources {
     }
 
     /**
-     * Adds an attribute, unless that would make more than {@link #MAX} distinct resources.
+     * Splits the resources by one more attribute.
      *
-     * @param values not negative; for each stored resource
-     * @return the value of each distinct resource, also of those that are found later
+     * @param values the attribute's non-negative value ID for each stored resource
+     * @return the value ID of each distinct resource, including those split off later; empty,
+     *     without a split, if there would be more than {@link #MAX}
      */
     Optional<IntUnaryOperator> divide(int[] values) {
         int[] divided = new int[numbers.length];

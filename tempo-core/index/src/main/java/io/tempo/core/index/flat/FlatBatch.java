@@ -17,8 +17,8 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Some rows of a flat table, for the query engine. It has only the columns that its query named.
- * Not thread-safe.
+ * Presents selected rows of a flat table to the query engine. Only the columns that the query reads
+ * are available. Not thread-safe.
  */
 final class FlatBatch implements TraceTable {
 
@@ -129,7 +129,7 @@ final class FlatBatch implements TraceTable {
         return scope == AttributeScope.RESOURCE ? dictionary.values() : values(name);
     }
 
-    /** The rows of this batch from a column of the block, which may be null. */
+    /** Selects this batch's rows from a column of the block; returns null for a null column. */
     private AttributeColumn ofSpans(AttributeColumn stored) {
         if (stored == null) {
             return null;
@@ -210,7 +210,7 @@ final class FlatBatch implements TraceTable {
         return new int[spanCount + 1];
     }
 
-    /** Only those that the flat table has. */
+    /** Returns only the keys that the flat table stores. */
     @Override
     public Set<String> attributeKeys(AttributeScope scope) {
         return pages.keys(scope, rowsByChunk.keySet());

@@ -13,32 +13,30 @@ import java.util.Set;
 /** The columns of flat tables and their stored names. */
 final class FlatColumns {
 
-    /** The trace's row in the row group, as the difference from that of the row before; zigzag. */
+    /** The trace's row in the row group, delta- and zigzag-encoded. */
     static final String TRACE = "trace";
 
-    /**
-     * The {@linkplain #second second} in which the span starts, minus that of its trace; zigzag.
-     */
+    /** The span's start {@linkplain #second second} minus that of its trace, zigzag-encoded. */
     static final String START = "start";
 
-    /** Nanoseconds. */
+    /** The span's duration in nanoseconds. */
     static final String DURATION = "duration";
 
-    /** The span's number within its trace, by which columns of the block are joined. */
+    /** The span's index within its trace, used to join columns of the block. */
     static final String POSITION = "position";
 
-    /** The number of the span's resource, which is its code in all attributes of resources. */
+    /**
+     * The ID of the span's resource, which is also its dictionary code in every resource attribute.
+     */
     static final String RESOURCE = "resource";
 
-    /** The service of the span's parent in this row group; no value if it has none there. */
+    /** The service of the span's parent; no value if the parent is not in this row group. */
     static final String PARENT_SERVICE = "parent.service";
 
-    /**
-     * The name of the span's parent in this row group; no value if the row group lacks the parent.
-     */
+    /** The name of the span's parent; no value if the parent is not in this row group. */
     static final String PARENT_NAME = "parent.name";
 
-    /** The columns that say nothing about the span itself. */
+    /** The columns that describe the span's parent. */
     static final Set<String> OF_PARENTS = Set.of(PARENT_SERVICE, PARENT_NAME);
 
     static final long SECOND_NANOS = 1_000_000_000L;
@@ -61,7 +59,7 @@ final class FlatColumns {
                     NumberField.SPAN_NESTED_SET_PARENT,
                     "nestedSetParent");
 
-    /** The columns that are read from the block. */
+    /** Trace-level columns, which are read from the block instead of the flat table. */
     static final Set<TableColumn> OF_TRACES =
             Set.of(
                     NumberField.TRACE_START,
@@ -72,7 +70,7 @@ final class FlatColumns {
 
     private FlatColumns() {}
 
-    /** The name of a column; empty if no flat table has it. */
+    /** Returns a column's stored name; empty if flat tables never store it. */
     static Optional<String> name(TableColumn column) {
         return switch (column) {
             case TableColumn.Attribute attribute -> name(attribute.scope(), attribute.key());
@@ -101,19 +99,22 @@ final class FlatColumns {
         };
     }
 
-    /** The key of an attribute of a scope; empty if the column is none. */
+    /**
+     * Extracts the attribute key from a column name; empty if the column is not an attribute of
+     * this scope.
+     */
     static Optional<String> key(AttributeScope scope, String name) {
         return name(scope, "")
                 .filter(name::startsWith)
                 .map(prefix -> name.substring(prefix.length()));
     }
 
-    /** The column whose pages have the numbers of a column. */
+    /** Returns the column that stores a column's codes. All resource attributes share one. */
     static String pagesOf(String name) {
         return name.startsWith(RESOURCE) ? RESOURCE : name;
     }
 
-    /** Rounds up, since a step includes its end. */
+    /** Converts nanoseconds to seconds, rounding up because a query step includes its end. */
     static long second(long nanos) {
         return Math.ceilDiv(nanos, SECOND_NANOS);
     }

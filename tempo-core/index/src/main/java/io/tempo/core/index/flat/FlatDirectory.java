@@ -14,13 +14,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Where the pages of a row group's flat table are. Immutable.
+ * The page locations of a row group's flat table. Immutable.
  *
  * @param resources the number of distinct resources
- * @param chunkRows the number of rows of each chunk
- * @param columns by name: the page of its dictionary, then that of each chunk; no pages for a
- *     column that was left out
- * @param isComplete whether the row group has no attributes but these
+ * @param chunkRows the number of rows in each chunk
+ * @param columns for each column name, the dictionary page followed by one page per chunk; no pages
+ *     if the column was omitted
+ * @param isComplete whether {@code columns} names every attribute of the row group
  */
 record FlatDirectory(
         int resources,
@@ -34,7 +34,7 @@ record FlatDirectory(
     private static final int COLUMN_BYTES = 200;
     private static final int PAGE_BYTES = 40;
 
-    /** Whether the table knows a column's values, be it that no span has any. */
+    /** Whether a column is either stored or known to have no values. */
     boolean covers(String name) {
         return columns.containsKey(name)
                 ? !columns.get(name).isEmpty()
@@ -50,7 +50,7 @@ record FlatDirectory(
         return page(name, 0);
     }
 
-    /** Empty if all numbers of the chunk are 0. */
+    /** Returns a column's page for a chunk; empty if all its numbers are 0. */
     Optional<IndexPage> numbers(String name, int chunk) {
         return columns.containsKey(name)
                 ? page(FlatColumns.pagesOf(name), 1 + chunk)

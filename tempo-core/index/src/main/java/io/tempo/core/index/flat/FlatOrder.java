@@ -15,22 +15,22 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * The rows and chunks of a row group's spans. They are in three <em>tiers</em>: roots, other failed
- * spans, and the rest. In a tier they are sorted by service, kind and name, which most attributes
- * depend on, so that these compress well.
+ * Sorts a row group's spans into rows and chunks. There are three <em>tiers</em>: roots, other
+ * failed spans, and the rest. Each tier is sorted by service, kind and name. Most attributes
+ * correlate with these, and so compress well.
  */
 final class FlatOrder {
 
     private static final int TIERS = 3;
 
-    /** Further values of a sort key count as equal. */
+    /** The limit on distinct values per sort key. Further values sort as equal. */
     private static final int MAX_VALUES = (1 << 14) - 1;
 
     private final int[] rows;
     private final List<Integer> chunkRows = new ArrayList<>();
     private final List<Integer> tierEnds = new ArrayList<>();
 
-    /** A radix sort: the least significant key comes first. */
+    /** Sorts the spans with a radix sort, least significant key first. */
     FlatOrder(TraceTable table) {
         int[] keys = new int[table.spanCount()];
         int[] spans = IntStream.range(0, keys.length).toArray();
@@ -63,7 +63,7 @@ final class FlatOrder {
         }
     }
 
-    /** A stable sort by counting. */
+    /** A stable counting sort. */
     private static int[] sorted(int[] spans, int[] keys) {
         int[] next = new int[2 + Arrays.stream(keys).max().orElse(0)];
         for (int key : keys) {
@@ -79,7 +79,7 @@ final class FlatOrder {
         return sorted;
     }
 
-    /** A number for the service of each resource. */
+    /** Returns a service ID for each resource. */
     private static int[] services(TraceTable table) {
         int[] services = new int[table.resourceCount()];
         AttributeColumn names = table.attribute(AttributeScope.RESOURCE, TraceTable.SERVICE_NAME);
@@ -108,7 +108,7 @@ final class FlatOrder {
         return chunkRows;
     }
 
-    /** For each tier, the number of the chunk after its last. */
+    /** The exclusive end of each tier, as a chunk index. */
     List<Integer> tierEnds() {
         return tierEnds;
     }

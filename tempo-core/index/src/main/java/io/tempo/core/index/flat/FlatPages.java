@@ -25,12 +25,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * The pages that a query has fetched of one flat table. Methods that decode throw {@link
+ * Fetches and decodes the pages of one flat table for a query. Decoding throws {@link
  * UncheckedIOException} for a malformed page. Not thread-safe.
  */
 final class FlatPages {
 
-    /** Reading this much between two pages costs less than another request. */
+    /**
+     * Pages up to this far apart share a request, since reading the gap is cheaper than another
+     * request.
+     */
     private static final int MAX_GAP_BYTES = 128 << 10;
 
     private static final int CONCURRENT_READS = 8;
@@ -75,14 +78,14 @@ final class FlatPages {
                 .sum();
     }
 
-    /** Takes those of some dictionaries that the index's cache has. */
+    /** Loads the given dictionary pages from the index cache, where present. */
     void takeCached(List<IndexPage> dictionaryPages) {
         for (IndexPage page : dictionaryPages) {
             Optional.ofNullable(file.kept(page)).ifPresent(kept -> fetched.put(page, kept));
         }
     }
 
-    /** Caches the small ones of some fetched dictionaries, which saves later queries a wait. */
+    /** Caches small dictionary pages, which saves later queries a round trip. */
     void cache(List<IndexPage> dictionaryPages) throws IOException {
         for (IndexPage page : dictionaryPages) {
             if (page.length() <= MAX_CACHED_BYTES) {
@@ -91,7 +94,7 @@ final class FlatPages {
         }
     }
 
-    /** Reads those of some pages that it lacks, with parallel requests. */
+    /** Fetches the pages that are not loaded yet, with parallel requests. */
     void fetch(List<IndexPage> pages) throws IOException {
         List<List<IndexPage>> reads = reads(pages);
         long bytes = bytes(reads);
@@ -155,7 +158,7 @@ final class FlatPages {
     }
 
     private Dictionary decode(String name, IndexPage page) {
-        // The page, the strings while they grow, and three numbers for each code.
+        // Reserve memory for the page, the growing string buffer, and three numbers per code.
         gate.beforeDecode(8L * page.rawLength());
         try {
             return Dictionary.decode(fetched.get(page).content());
@@ -164,7 +167,10 @@ final class FlatPages {
         }
     }
 
-    /** As {@link TraceSeconds}, which take the place of a dictionary in the column of starts. */
+    /**
+     * Returns each trace's start second. The start column stores {@link TraceSeconds} in place of a
+     * dictionary.
+     */
     long[] traceSeconds(int traces) {
         if (traceSeconds == null) {
             try {
@@ -190,13 +196,16 @@ final class FlatPages {
         }
     }
 
-    /** The numbers of all rows of a chunk; the next call overwrites them. */
+    /** Decodes a column's chunk into a shared buffer, which the next call overwrites. */
     int[] ints(String name, int chunk) {
         numbers(name, chunk).readAll(scratch);
         return scratch;
     }
 
-    /** The row of each span's trace in the row group, for all rows of a chunk; as {@link #ints}. */
+    /**
+     * Returns the row group's trace index for each row of a chunk, in the shared buffer of {@link
+     * #ints}.
+     */
     int[] traces(int chunk) {
         int[] traces = ints(FlatColumns.TRACE, chunk);
         for (int row = 0, trace = 0, rows = rows(chunk); row < rows; row++) {

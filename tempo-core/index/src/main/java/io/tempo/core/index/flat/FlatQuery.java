@@ -23,8 +23,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What a query that judges single spans, or spans by their parents, needs of flat tables.
- * Immutable.
+ * The columns and the row filter with which flat tables answer a query. The query may test only
+ * individual spans and their parents. Immutable.
  */
 public final class FlatQuery {
 
@@ -65,20 +65,20 @@ public final class FlatQuery {
         }
     }
 
-    /** A metrics query; empty if it needs more than a flat table can have. */
+    /** Plans a metrics query; empty if flat tables cannot answer it. */
     public static Optional<FlatQuery> of(MetricsPlan plan) {
         return plan.countedColumns()
                 .flatMap(columns -> of(plan.filters(), columns, Optional.of(plan)));
     }
 
-    /** The spans that a search finds; empty if it needs more than a flat table can have. */
+    /** Plans a search; empty if flat tables cannot answer it. */
     public static Optional<FlatQuery> of(QueryPlan search) {
         return of(List.of(search), List.of(), Optional.empty());
     }
 
     /**
-     * The query for the values of a field among the spans that a filter finds; empty if it needs
-     * more than a flat table can have.
+     * Plans a query for a field's values in the spans that match a filter; empty if flat tables
+     * cannot answer it.
      */
     public static Optional<FlatQuery> of(QueryPlan filter, Field field) {
         return of(List.of(filter), PlanColumns.of(field), Optional.empty());
@@ -87,7 +87,8 @@ public final class FlatQuery {
     private static Optional<FlatQuery> of(
             List<QueryPlan> plans, List<TableColumn> more, Optional<MetricsPlan> metrics) {
         List<TableColumn> columns = new ArrayList<>(more);
-        // Several functions would share rows that only one of them has chosen by their parents.
+        // Functions share their rows, so one function's parent filter would be wrong for the
+        // others.
         boolean mayChooseByParent =
                 plans.size() == 1 && metrics.filter(MetricsPlan::comparesAttributes).isEmpty();
         for (QueryPlan plan : plans) {
@@ -105,8 +106,8 @@ public final class FlatQuery {
     }
 
     /**
-     * The conditions of a pipeline of filters that dictionaries decide, for {@link
-     * FlatScan#traces}; empty if it has none.
+     * Plans a prefilter for {@link FlatScan#traces} from the conditions that can be evaluated on
+     * dictionaries; empty if there are none.
      */
     public static Optional<FlatQuery> ofConditions(Pipeline filter) {
         List<QueryPlan> plans = List.of(QueryPlan.of(filter));
@@ -119,27 +120,27 @@ public final class FlatQuery {
                 : Optional.of(new FlatQuery(plans, columns, Optional.empty()));
     }
 
-    /** The column of the block that can stand in for one of {@link #names}. */
+    /** Returns the block column to read if the flat table lacks one of {@link #names}. */
     Optional<TableColumn> substitute(String name) {
         return Optional.ofNullable(spanAttributes.get(name));
     }
 
-    /** Whether it needs all fields that the table has. */
+    /** Whether the query is a {@code compare()}, which reads every field of the table. */
     boolean comparesAttributes() {
         return comparesAttributes;
     }
 
-    /** Whether it may read {@code span:operation}. */
+    /** Whether the query may read {@code span:operation}. */
     boolean namesOperations() {
         return namesOperations;
     }
 
-    /** Whether it reads the weights of spans. */
+    /** Whether the query reads sampling weights. */
     boolean extrapolates() {
         return extrapolates;
     }
 
-    /** Whether it asks for log records, which flat tables lack. */
+    /** Whether the query asks for log records, which flat tables omit. */
     boolean seesRecords() {
         return seesRecords;
     }
@@ -148,12 +149,12 @@ public final class FlatQuery {
         return filter;
     }
 
-    /** The columns that it reads of the flat table. */
+    /** The columns to read from the flat table. */
     Set<String> names() {
         return names;
     }
 
-    /** The columns that it reads of the block. */
+    /** The columns to read from the block. */
     Set<TableColumn> traceColumns() {
         return traceColumns;
     }

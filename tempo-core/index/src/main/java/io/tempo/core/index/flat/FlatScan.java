@@ -33,24 +33,30 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/** The rows of a row group's flat table that a query may need, in batches. Not thread-safe. */
+/**
+ * Scans a row group's flat table, and returns the rows that may match a query in batches. Not
+ * thread-safe.
+ */
 public final class FlatScan {
 
     private static final int BATCH_ROWS = 1 << 17;
 
-    /** Heap for a row in each column. */
+    /** Estimated heap bytes per row and column. */
     private static final int CELL_BYTES = 16;
 
-    /** Up to this size, all chunks are read at once, which saves the wait for the dictionaries. */
+    /** Up to this size, all chunks are fetched with the dictionaries, which saves a round trip. */
     private static final int SMALL_BYTES = 256 << 10;
 
-    /** A smaller row group is compared by a scan, which needs no sample. */
+    /** For smaller row groups, {@code compare()} scans the block, which avoids sampling. */
     private static final int LEAST_COMPARED_SPANS = 100_000;
 
-    /** The columns that say where a span is, which no filter tests. */
+    /** The columns that locate a span in the block. Filters never test them. */
     private static final Set<String> POSITIONS = Set.of(FlatColumns.TRACE, FlatColumns.POSITION);
 
-    /** Pages that are compressed so well cost a small part of a scan. */
+    /**
+     * Matches are counted only if the pages hold this many rows per byte, so that counting is much
+     * cheaper than a scan.
+     */
     private static final int COUNTED_ROWS_PER_BYTE = 4;
 
     private final FlatQuery query;
@@ -85,7 +91,7 @@ public final class FlatScan {
         if (!substitutes.isEmpty()) {
             names.add(FlatColumns.POSITION);
         }
-        // The first page of the starts is no dictionary, and no filter needs it.
+        // The start column's first page is not a dictionary, and filters do not need it.
         List<IndexPage> dictionaries =
                 pagesOf(Sets.difference(names, Set.of(FlatColumns.START)), 0);
         pages.takeCached(dictionaries);
@@ -98,11 +104,12 @@ public final class FlatScan {
     }
 
     /**
-     * Fetches the dictionaries that a query needs of the index, and verifies their checksums.
+     * Opens a scan: fetches the query's dictionaries, and verifies their checksums.
      *
-     * @param file the index of the block alone
-     * @param stored all traces of the row group with that {@code number}
-     * @return empty if the table lacks something, so that the row group has to be scanned
+     * @param file the block's own index, not a day file
+     * @param stored all traces of row group {@code number}
+     * @return empty if the flat table cannot answer the query, so that the row group must be
+     *     scanned
      * @throws IOException if the index is missing or damaged
      */
     public static Optional<FlatScan> open(
@@ -132,7 +139,7 @@ public final class FlatScan {
                         < LEAST_COMPARED_SPANS) {
             return Optional.empty();
         }
-        // The root of a trace may be the only span that has its weight.
+        // These weights may be recorded only on the root span, so they need whole traces.
         BiPredicate<AttributeScope, String> mayHave =
                 (scope, key) -> {
                     String name = FlatColumns.name(scope, key).orElseThrow();
@@ -162,7 +169,10 @@ public final class FlatScan {
                 : Optional.empty();
     }
 
-    /** The operation of a span that is named like {@code GET} may depend on the spans below it. */
+    /**
+     * Whether whole traces are needed: the operation of a span named only {@code GET} may depend on
+     * its descendants.
+     */
     private boolean needsTraces() {
         if (!query.namesOperations()) {
             return false;
@@ -177,25 +187,30 @@ public final class FlatScan {
     }
 
     /**
-     * Fetches the other pages, before {@link #forEach} or {@link #traces}; throws as {@link #open}.
+     * Fetches the chunk pages. Call it before {@link #forEach} or {@link #traces}. Throws like
+     * {@link #open}.
      */
     public void fetch() throws IOException {
         pages.fetch(pagesOf(filter.chunks()));
     }
 
-    /** The attributes of the query that have too many values for the table. The block has them. */
+    /**
+     * The query's attributes that are read from the block, because the flat table omits them, as it
+     * does for high cardinality.
+     */
     public List<TableColumn> substitutes() {
         return substitutes;
     }
 
-    /** A guess from the dictionaries at how many rows pass the filter. */
+    /** Estimates from the dictionaries how many rows pass the filter. */
     public double expectedRows() {
         return spans() * filter.share();
     }
 
     /**
-     * Whether at most so many rows pass the filter. The guess overrates a rare value among few, so
-     * the rows are counted if that takes little reading. Throws as {@link #open}.
+     * Whether at most {@code maxRows} rows pass the filter. The estimate is too high for a rare
+     * value of a low-cardinality column, so the rows are counted if that is cheap. Throws like
+     * {@link #open}.
      */
     public boolean passesAtMost(double maxRows) throws IOException {
         if (expectedRows() <= maxRows) {
@@ -229,7 +244,7 @@ public final class FlatScan {
         return found;
     }
 
-    /** The traces of the row group that the query finds; throws as {@link #forEach}. */
+    /** Returns the row group's traces that match the query. Throws like {@link #forEach}. */
     public BitSet traces(MatchingTraces query) {
         BitSet found = new BitSet();
         forEachBatch(
@@ -240,7 +255,7 @@ public final class FlatScan {
         return found;
     }
 
-    /** The query's dictionaries, and its pages of some chunks. */
+    /** Returns the query's dictionary pages, and its pages for the chunks in a bit mask. */
     private List<IndexPage> pagesOf(long chunks) {
         return pagesOf(names, chunks);
     }
@@ -260,8 +275,8 @@ public final class FlatScan {
     }
 
     /**
-     * {@linkplain TraceTable#readAhead Reads ahead} the block's columns of traces, for a window in
-     * unix nanoseconds.
+     * {@linkplain TraceTable#readAhead Prefetches} the block columns that the scan needs, for a
+     * time range in Unix nanoseconds.
      */
     public void readAhead(long startNanos, long endNanos) {
         Set<TableColumn> columns = new HashSet<>(query.traceColumns());
@@ -280,25 +295,25 @@ public final class FlatScan {
         }
     }
 
-    /** The rows of the chunks that it looks at. */
+    /** The number of rows in the chunks that may match. */
     public long spans() {
         return chunks(filter.chunks()).mapToLong(pages::rows).sum();
     }
 
-    /** Bytes read of the index so far. */
+    /** The bytes read from the index so far. */
     public long bytesRead() {
         return pages.bytesRead();
     }
 
-    /** Heap bytes of a batch, about. */
+    /** The estimated heap bytes of one batch. */
     public long memoryBytes() {
         return (long) Long.BYTES * rowGroup.traceCount()
                 + Math.min(spans(), BATCH_ROWS) * CELL_BYTES * (2 + query.names().size());
     }
 
     /**
-     * Passes on the batches. They are {@linkplain TraceTable#isFlat flat}, and starts of spans are
-     * rounded up to whole seconds.
+     * Passes each batch to the visitor. Batches are {@linkplain TraceTable#isFlat flat}, and span
+     * start times are rounded up to whole seconds.
      *
      * @throws java.io.UncheckedIOException if a page is malformed, or the block cannot be read
      */
@@ -306,7 +321,9 @@ public final class FlatScan {
         forEachBatch(visitor::accept);
     }
 
-    /** Begins {@code compare} with the fields of the table; throws as {@link #forEach}. */
+    /**
+     * Starts a {@code compare()} by counting the flat table's fields. Throws like {@link #forEach}.
+     */
     public FlatComparison compare(
             MetricsPlan plan, TraceIds skipped, PartialSeries result, BooleanSupplier cancelled) {
         FlatComparison comparison =

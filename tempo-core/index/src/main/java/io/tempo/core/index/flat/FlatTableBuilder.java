@@ -29,7 +29,7 @@ import java.util.Set;
 import java.util.function.IntUnaryOperator;
 
 /**
- * Makes the flat table of one row group, column by column. It holds 12 bytes a span and the
+ * Builds the flat table of one row group, column by column. Needs 12 bytes per span, plus the
  * compressed pages. Not thread-safe.
  */
 final class FlatTableBuilder {
@@ -37,15 +37,22 @@ final class FlatTableBuilder {
     private static final int MAX_COLUMNS = 1000;
     private static final int MAX_VALUES = 1 << 15;
 
-    /** A field has few values if they are at most this many, or if they repeat this often. */
+    /**
+     * A field is low-cardinality if it has at most this many values, or if they repeat {@link
+     * #FEW_REPEATS} times on average.
+     */
     private static final int FEW_VALUES = 256;
 
     private static final int FEW_REPEATS = 8;
 
-    /** An attribute that at most one span in so many has is small, even if no value repeats. */
+    /**
+     * An attribute on at most one in this many spans is cheap to store, even if no value repeats.
+     */
     private static final int SPARSE = 64;
 
-    /** Nearly all queries need these. */
+    /**
+     * Columns that nearly all queries need, and that are therefore the least likely to be dropped.
+     */
     private static final Set<String> REQUIRED =
             Set.of(FlatColumns.TRACE, FlatColumns.START, FlatColumns.RESOURCE);
 
@@ -55,13 +62,13 @@ final class FlatTableBuilder {
     private final int storedResources;
     private final DistinctResources resources;
 
-    /** The column that is being made, by row. */
+    /** The values of the column being built, indexed by row. */
     private final long[] numbers;
 
-    /** As {@link FlatDirectory#columns}. */
+    /** Has the layout of {@link FlatDirectory#columns}. */
     private final Map<String, List<StoredPage>> columns = new LinkedHashMap<>();
 
-    /** Their dictionaries can be written only when the distinct resources are known. */
+    /** Resource attributes whose dictionaries are written once all distinct resources are known. */
     private final List<ResourceAttribute> resourceAttributes = new ArrayList<>();
 
     private long resourceBytes;
@@ -90,13 +97,13 @@ final class FlatTableBuilder {
         addTraces(table);
         addStarts(table);
         addPositions(table);
-        // Made last, but stored beside the columns that it is read with.
+        // Reserves the column's position: it is built last, but read with the columns above.
         add(FlatColumns.RESOURCE, List.of());
         FlatColumns.INTRINSICS.entrySet().stream()
                 .sorted(Map.Entry.comparingByValue())
                 .forEach(field -> add(field.getValue(), intrinsic(table, field.getKey())));
         addParents(table);
-        // First, since other attributes may use up the distinct resources.
+        // Add the service first, since other attributes may reach the limit of distinct resources.
         AttributeEntries services =
                 table.attributeEntries(AttributeScope.RESOURCE, TraceTable.SERVICE_NAME);
         if (services != null) {
@@ -152,7 +159,7 @@ final class FlatTableBuilder {
     private void addParents(TraceTable table) {
         int[] parents = ParentResolver.parentsOf(table).clone();
         long[] numbered = table.numbers(NumberField.SPAN_NESTED_SET_PARENT);
-        // The operator ">" relates no spans that have no numbers.
+        // The operator ">" ignores spans without nested set numbers.
         Arrays.setAll(parents, span -> numbered[span] > 0 ? parents[span] : -1);
         StringColumn names = table.strings(StringField.SPAN_NAME);
         DictionaryBuilder ofNames = new DictionaryBuilder(names.strings(), new long[0], MAX_VALUES);
@@ -219,7 +226,7 @@ final class FlatTableBuilder {
         if (name.isEmpty() || entries.count() == 0) {
             return;
         }
-        // The directory also names the columns that are left out.
+        // Omitted columns still take space for their names in the directory.
         nameBytes += name.get().length();
         if (columns.size() + resourceAttributes.size() >= MAX_COLUMNS || nameBytes > maxBytes / 8) {
             isComplete = false;
@@ -298,7 +305,7 @@ final class FlatTableBuilder {
         int row = 0;
         for (int rows : order.chunkRows()) {
             for (int end = row + rows; row < end; row++) {
-                // A store for each row would wait for the one before.
+                // Test first: unconditional writes would form a dependency chain between rows.
                 if ((chunks[(int) numbers[row]] & bit) == 0) {
                     chunks[(int) numbers[row]] |= bit;
                 }
@@ -318,9 +325,7 @@ final class FlatTableBuilder {
         return pages;
     }
 
-    /**
-     * Adds a column. While the table is too large, the largest that queries can spare is left out.
-     */
+    /** Adds a column, and drops the columns with the highest {@link #cost} until the table fits. */
     private void add(String name, List<StoredPage> pages) {
         columns.put(name, pages);
         bytes += bytesOf(name);
@@ -338,7 +343,7 @@ final class FlatTableBuilder {
         }
     }
 
-    /** The bytes of a column, divided by the share of queries that need it, roughly. */
+    /** A column's size divided by the estimated fraction of queries that need it. */
     private double cost(String name) {
         boolean isAttribute =
                 name.startsWith("span.")
@@ -355,8 +360,8 @@ final class FlatTableBuilder {
     }
 
     /**
-     * Writes the pages, within a limit in bytes; returns where they are. One read gets all
-     * dictionaries, or a small tier.
+     * Writes at most {@code limit} bytes of pages, and returns their directory. Pages are ordered
+     * so that one read fetches all dictionaries, or a small tier.
      */
     FlatDirectory write(IndexWriter out, long limit) throws IOException {
         addResources();

@@ -17,17 +17,18 @@ public final class FlatTablePart implements IndexPart {
     static final String DIRECTORIES = "flat.1";
 
     /**
-     * The same for a block with log records, which its tables leave out. Release 0.8 would join
-     * such rows to the wrong spans of the block, so it must not find them.
+     * Replaces {@link #DIRECTORIES} for a block with log records, which flat tables omit. The
+     * different name hides these tables from release 0.8, which would join their rows to the wrong
+     * spans.
      */
     private static final String WITHOUT_RECORDS = "flat.2";
 
     private static final double SHARE_OF_BLOCK = 0.1;
 
-    /** The table may grow by this factor into what the value index leaves of its share. */
+    /** A table may exceed its size budget by this factor if the value index leaves space unused. */
     private static final double MAX_GROWTH = 1.5;
 
-    /** Added to that share, so that small blocks have a table too. */
+    /** Added to the size budget, so that small blocks get a table too. */
     private static final int LEAST_BYTES = 16 << 10;
 
     /** Whether the file has flat tables, which a day file does not. */
@@ -35,7 +36,7 @@ public final class FlatTablePart implements IndexPart {
         return file.pageCount(directories(file)) == file.rowGroups();
     }
 
-    /** The name of the part in a file. */
+    /** Returns the name of the part that holds a file's directories. */
     static String directories(IndexFile file) {
         return omitsRecords(file) ? WITHOUT_RECORDS : DIRECTORIES;
     }

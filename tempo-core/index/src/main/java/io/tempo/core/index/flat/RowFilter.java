@@ -28,8 +28,9 @@ import java.util.function.IntFunction;
 import java.util.stream.Stream;
 
 /**
- * The conditions of a query that the codes of a row decide. The engine evaluates each on a
- * dictionary, and later the whole query on the rows that pass. Immutable.
+ * A prefilter made of the query conditions that can be evaluated on dictionary codes. Each
+ * condition is evaluated once per dictionary, and the whole query then runs only on the rows that
+ * pass. Immutable.
  */
 sealed interface RowFilter {
 
@@ -37,7 +38,8 @@ sealed interface RowFilter {
     RowFilter ALL = new Junction(true, List.of());
 
     /**
-     * The rows that any of some pipelines of filters may find, and that have a needed attribute.
+     * Returns a filter for the rows that may match any of the plans, and that have the {@code
+     * needed} attribute.
      */
     static RowFilter of(List<QueryPlan> plans, Optional<FieldExpression.Attribute> needed) {
         RowFilter found = new Junction(false, plans.stream().map(RowFilter::of).toList());
@@ -54,7 +56,7 @@ sealed interface RowFilter {
     }
 
     private static RowFilter of(QueryPlan plan) {
-        // Without some rows, a filter that fails on them would succeed.
+        // Skipping rows could hide an evaluation error that a scan would report.
         return IndexPredicates.canFail(plan.pipeline())
                 ? ALL
                 : new Junction(
@@ -65,8 +67,9 @@ sealed interface RowFilter {
     }
 
     /**
-     * Whether a pipeline is {@code { A } > { B }} and further filters, and the columns of parents
-     * decide {@code A}. Its filter then passes only children of {@code A}.
+     * Whether a pipeline is {@code { A } > { B }}, optionally followed by filters, and {@code A}
+     * can be evaluated on the parent columns. Its row filter then passes only children of {@code
+     * A}.
      */
     static boolean findsChildren(Pipeline pipeline) {
         return !IndexPredicates.canFail(pipeline)
@@ -94,8 +97,8 @@ sealed interface RowFilter {
     }
 
     /**
-     * Turns a filter on spans into a filter on each row's parent; empty unless the columns of
-     * parents decide the whole filter.
+     * Rewrites a filter to test each row's parent; empty unless the parent columns cover the whole
+     * filter.
      */
     private static Optional<RowFilter> onParents(RowFilter filter) {
         return switch (filter) {
@@ -129,7 +132,10 @@ sealed interface RowFilter {
                 : ALL;
     }
 
-    /** The column that a condition compares with constants, if it is one that has a dictionary. */
+    /**
+     * Returns the one dictionary-encoded column that a condition compares with constants; empty for
+     * any other condition.
+     */
     private static Optional<TableColumn> onlyColumn(FieldExpression condition) {
         List<TableColumn> columns =
                 switch (condition) {
@@ -160,7 +166,7 @@ sealed interface RowFilter {
     /** Evaluates the conditions on the dictionaries of a table. */
     Bound bind(FlatPages pages);
 
-    /** The tests that a filter consists of. */
+    /** Returns the single-column conditions of a filter. */
     static Stream<OfColumn> tests(RowFilter filter) {
         return switch (filter) {
             case Junction junction -> junction.operands.stream().flatMap(RowFilter::tests);
@@ -169,15 +175,15 @@ sealed interface RowFilter {
     }
 
     /**
-     * The filter for one table.
+     * A filter that is bound to one table.
      *
-     * @param chunks that may have passing rows, as {@link Dictionary#chunks}
-     * @param share of the rows of these chunks that pass, if all codes are equally frequent
-     * @param rows those of a chunk that pass, in a new set
+     * @param chunks a mask of the chunks that may have passing rows; see {@link Dictionary#chunks}
+     * @param share the estimated fraction of their rows that pass, assuming equally frequent codes
+     * @param rows returns a chunk's passing rows as a new set
      */
     record Bound(long chunks, double share, IntFunction<BitSet> rows) {}
 
-    /** All of some conditions, or any of them. */
+    /** A conjunction of the operands if {@code all} is set, otherwise a disjunction. */
     record Junction(boolean all, List<RowFilter> operands) implements RowFilter {
         @Override
         public Bound bind(FlatPages pages) {
@@ -204,7 +210,7 @@ sealed interface RowFilter {
         }
     }
 
-    /** A condition on a field, whose values are in the flat table's column with that name. */
+    /** A condition on the flat table's column {@code name}. */
     record OfColumn(String name, TableColumn column, QueryPlan condition) implements RowFilter {
         @Override
         public Bound bind(FlatPages pages) {
@@ -215,7 +221,7 @@ sealed interface RowFilter {
             Bits passing = Filters.evaluate(condition, table(dictionary)).candidates();
             byte[] passes = new byte[dictionary.size()];
             long chunks = 0;
-            // Without a parent, no condition on it holds.
+            // Code 0 means that there is no parent, which never matches.
             int first = FlatColumns.OF_PARENTS.contains(name) ? 1 : 0;
             for (int code = passing.next(first);
                     code < passing.size();

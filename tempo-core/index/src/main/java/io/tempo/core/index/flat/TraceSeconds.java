@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The page with the {@linkplain FlatColumns#second second} in which each trace of a row group
- * starts.
+ * Encodes and decodes the start {@linkplain FlatColumns#second second} of each trace in a row
+ * group.
  */
 final class TraceSeconds {
 

@@ -1,10 +1,10 @@
 /**
- * The flat table of an index: one row for each span, with the fields that have few values. Queries
- * that count single spans read it in place of the block's nested columns.
+ * Flat tables: the index part with one row per span and one column per low-cardinality field.
+ * Queries that count individual spans read it instead of the block's nested columns.
  *
- * <p>Each row group has its own table. Its rows are sorted ({@code FlatOrder}) and cut into
- * <em>chunks</em>. A column has one page of numbers for each chunk; most numbers are <em>codes</em>
- * of a dictionary. Fields of traces stay in the block, where they are flat already. {@code
+ * <p>Each row group has its own table. Its rows are sorted ({@code FlatOrder}) and split into
+ * <em>chunks</em>. A column has one page of numbers per chunk; most numbers are dictionary
+ * <em>codes</em>. Trace-level fields stay in the block, where they are already flat. {@code
  * docs/internals/index-format.md} has the layout.
  */
 package io.tempo.core.index.flat;

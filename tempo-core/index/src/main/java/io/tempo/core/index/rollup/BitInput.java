@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/** Reads what {@link BitOutput} wrote. For one thread. */
+/** Decodes the exponential Golomb codes of {@link BitOutput}. Not thread-safe. */
 final class BitInput {
 
     private static final int MAX_BITS = 50;
@@ -13,7 +13,7 @@ final class BitInput {
     private final int size;
     private long position;
 
-    /** The bits from the position on, of which so many are known to be within the bytes. */
+    /** Buffered bits from the current position. The lowest {@link #windowBits} are valid. */
     private long window;
 
     private int windowBits;
@@ -25,12 +25,12 @@ final class BitInput {
     }
 
     /**
-     * The next number.
+     * Decodes the next number.
      *
-     * @throws IOException if the bytes end or are not a code
+     * @throws IOException if the input is truncated or malformed
      */
     long read(int order) throws IOException {
-        // Most codes have a few bits, so one load serves many.
+        // Most codes are a few bits long, so one buffered word serves many reads.
         int zeros = Long.numberOfTrailingZeros(window);
         int bits = zeros + order;
         int length = zeros + 1 + bits;
@@ -59,7 +59,10 @@ final class BitInput {
         return value;
     }
 
-    /** At least 57 bits from the position on; zeros beyond the end. */
+    /**
+     * Returns at least 57 bits from the current position, padded with zeros at the end of the
+     * input.
+     */
     private long peek() {
         int at = (int) (position >>> 3);
         long word = 0;

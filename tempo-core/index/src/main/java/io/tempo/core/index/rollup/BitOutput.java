@@ -7,11 +7,11 @@ import java.util.Arrays;
 /**
  * Writes numbers below 2<sup>50</sup> as exponential Golomb codes (Teuhola, 1978), least
  * significant bit first. A code of order k takes k + 1 bits for numbers below 2<sup>k</sup>, and
- * two more for each doubling. For one thread.
+ * two more for each doubling. Not thread-safe.
  */
 final class BitOutput {
 
-    /** What fits into a word beside the pending bits. */
+    /** The most bits that fit into a long together with the pending bits. */
     private static final int MAX_APPENDED_BITS = Long.SIZE - Byte.SIZE;
 
     private byte[] bytes = new byte[32];
@@ -45,7 +45,7 @@ final class BitOutput {
         pendingBits %= Byte.SIZE;
     }
 
-    /** The codes so far, filled up to a whole byte. */
+    /** Returns the codes written so far, padded to a whole byte. */
     byte[] toBytes() {
         return Arrays.copyOf(bytes, pendingBits == 0 ? size : size + 1);
     }

@@ -11,9 +11,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The span of a group that would be the exemplar of one of its {@link Periods}.
+ * An exemplar candidate: the preferred span of one group in one of the {@link Periods}.
  *
- * @param place its number among the spans of its trace, in stored order
+ * @param place the span's index within its trace, in stored order
  */
 record Candidate(
         int group,
@@ -23,7 +23,7 @@ record Candidate(
         long durationNanos,
         long nestedSetParent) {
 
-    /** The one that a scan prefers comes first. */
+    /** Orders candidates as a scan does when it chooses exemplars. */
     static final Comparator<Candidate> BEST_FIRST =
             Comparator.comparing(Candidate::priority, Long::compareUnsigned)
                     .thenComparingLong(Candidate::startNanos)
@@ -41,7 +41,10 @@ record Candidate(
         return (startNanos - 1) / ExemplarSlots.QUARTER_NANOS;
     }
 
-    /** One trace mostly wins in all its groups; in this order its id is written once. */
+    /**
+     * Encodes candidates. One trace usually wins in all its groups, so they are sorted to write its
+     * ID only once.
+     */
     static void encode(List<Candidate> candidates, PageOutput out) {
         List<Candidate> sorted = new ArrayList<>(candidates);
         sorted.sort(
@@ -65,7 +68,7 @@ record Candidate(
         }
     }
 
-    /** Decodes the candidates of a tier, whose groups are numbered from one to before another. */
+    /** Decodes the candidates of a tier that has the groups {@code [fromGroup, toGroup)}. */
     static List<Candidate> decode(PageInput in, int fromGroup, int toGroup) throws IOException {
         List<Candidate> candidates = new ArrayList<>();
         TraceId trace = new TraceId(0, 0);

@@ -22,13 +22,13 @@ import java.util.function.BinaryOperator;
 import java.util.function.ToIntFunction;
 
 /**
- * A rollup in memory, with the sections from which {@link Sums} are made. Immutable.
+ * An in-memory rollup with only the sections that {@link Sums} need. Immutable.
  *
  * @param directory an encoded {@link Directory}
  */
 record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> sections) {
 
-    /** Finer layers hardly shrink when blocks are added up. */
+    /** The layers that are summed. Finer ones would hardly be smaller than their inputs. */
     private static final Set<Layer> LAYERS =
             Set.of(
                     Layer.STEP_COUNTS,
@@ -65,7 +65,7 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
         return Optional.of(new CoarseRollup(block.page(own.directories(), 0), sections));
     }
 
-    /** The smallest of the sections that exist and from which a wanted one follows. */
+    /** Returns the smallest stored section from which the wanted one can be derived. */
     private static Optional<RollupSection> source(
             RollupSection wanted, ToIntFunction<RollupSection> bytes) {
         return RollupSection.ALL.stream()
@@ -74,7 +74,7 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
                 .min(Comparator.comparingInt(bytes));
     }
 
-    /** The bytes of its pages before compression. */
+    /** The uncompressed size of all pages. */
     long bytes() {
         return directory.remaining() + sections.keySet().stream().mapToLong(this::bytes).sum();
     }
@@ -84,7 +84,7 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
     }
 
     /**
-     * Adds up some rollups. The sum lacks a view, a dimension or counts if one of them does.
+     * Sums rollups. A view, dimension or layer is omitted if any input lacks it.
      *
      * @throws IOException if a page is malformed
      */
@@ -92,7 +92,10 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
         return sum(rollups, List.of(RollupView.values()), Set.of());
     }
 
-    /** Only the view of operations, without their names, which make most of its groups. */
+    /**
+     * Returns only the operations view, without span and operation names, which cause most of its
+     * groups.
+     */
     CoarseRollup byService() throws IOException {
         return sum(
                 List.of(this),
@@ -130,7 +133,7 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
         return new CoarseRollup(ByteBuffer.wrap(directory.toByteArray()), sections);
     }
 
-    /** Adds up one tier of some rollups. For one thread. */
+    /** Sums one tier of several rollups. Not thread-safe. */
     private static final class TierSum {
         private final RollupView view;
         private final int tier;
@@ -138,7 +141,7 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
         private final TierBuilder groups;
         private final List<Input> inputs = new ArrayList<>();
 
-        /** A rollup with spans in the tier, and the numbers that its groups have in the sum. */
+        /** An input rollup with spans in this tier, and the ID in the sum of each of its groups. */
         private record Input(CoarseRollup rollup, List<Integer> numbers) {
             PageInput read(RollupSection section) {
                 return new PageInput(rollup.sections.get(section).duplicate());
@@ -164,7 +167,7 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
                 numbers(own);
                 groups.shrink();
             }
-            // Only now, since each drop changes the numbers.
+            // Map the group IDs last, since dropping a dimension renumbers the groups.
             for (int i = 0; i < rollups.size(); i++) {
                 inputs.add(new Input(rollups.get(i), numbers(theirGroups.get(i))));
             }
@@ -242,7 +245,10 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
             byGroup.values().forEach(hours -> Totals.write(hours, out));
         }
 
-        /** Keeps a span for each group and quarter of an hour, from which long axes choose. */
+        /**
+         * Keeps one exemplar candidate per group and 15 minutes, which is enough for long time
+         * ranges.
+         */
         private void writeExemplars(RollupSection section, PageOutput out) throws IOException {
             record Key(int group, long quarter, boolean isInHistograms) {}
             Map<Key, Candidate> best = new HashMap<>();

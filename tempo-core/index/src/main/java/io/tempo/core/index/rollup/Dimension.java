@@ -11,7 +11,7 @@ import io.tempo.core.traceql.TraceQl;
 import java.util.Optional;
 
 /**
- * Something that all spans of a group have in common.
+ * A field or condition by which a rollup groups spans.
  *
  * @param text the canonical text of the expression, by which it is recognized in queries
  */
@@ -26,12 +26,15 @@ record Dimension(Type type, FieldExpression expression, String text) {
     static final Dimension OPERATION = of(Type.TEXT, "span:operation");
     static final Dimension ROOT = of(Type.CONDITION, "nestedSetParent < 0");
 
-    /** The last dimension of each view. It is stored apart, and only if a span has a weight. */
+    /**
+     * The sampling weight, the last dimension of each view. It is stored separately, and only if a
+     * span has a weight.
+     */
     static final Dimension WEIGHT = new Dimension(Type.WEIGHT, condition("true"), "weight");
 
-    /** What the value of a dimension is. */
+    /** The type of a dimension's values. */
     enum Type {
-        /** A field with a string, or none. */
+        /** An optional string field. */
         TEXT,
         /** The kind or the status of a span, stored as its enum value in OTLP. */
         CODE,
@@ -39,7 +42,7 @@ record Dimension(Type type, FieldExpression expression, String text) {
         CONDITION,
         /** 1 if any span of its trace meets a condition, else 0. */
         IN_TRACE,
-        /** The bits of the span's weight from sampling. */
+        /** The span's sampling weight, as the bits of a double. */
         WEIGHT
     }
 
@@ -56,19 +59,19 @@ record Dimension(Type type, FieldExpression expression, String text) {
         return ((SpansetFilter) pipeline.stages().getFirst()).expression();
     }
 
-    /** The column of a {@link Type#CODE}. */
+    /** Returns the source column of a {@link Type#CODE} dimension. */
     NumberField codes() {
         return equals(KIND) ? NumberField.SPAN_KIND : NumberField.SPAN_STATUS;
     }
 
-    /** The column of a text that every span has; empty for other dimensions. */
+    /** Returns the source column of the span name or outcome; empty for other dimensions. */
     Optional<StringField> texts() {
         return equals(NAME)
                 ? Optional.of(StringField.SPAN_NAME)
                 : equals(OUTCOME) ? Optional.of(StringField.SPAN_OUTCOME) : Optional.empty();
     }
 
-    /** What a group has in place of a value if its tier has dropped this dimension. */
+    /** The placeholder value in a tier that has dropped this dimension. */
     Object blank() {
         return switch (type) {
             case TEXT -> "";
@@ -77,7 +80,7 @@ record Dimension(Type type, FieldExpression expression, String text) {
         };
     }
 
-    /** The key of the attribute that stands for it in a table of groups. */
+    /** The attribute key of this dimension in {@link Groups#table()}. */
     String key() {
         return expression instanceof Attribute attribute ? attribute.name() : type + " " + text;
     }

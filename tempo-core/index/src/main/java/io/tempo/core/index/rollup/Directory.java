@@ -8,9 +8,9 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 
 /**
- * The page of a block's rollup that tells which other pages a query needs.
+ * A rollup's time bounds and groups, from which a query decides which sections to read.
  *
- * @param views without those that were left out
+ * @param views the groups of each stored view
  */
 record Directory(Timeline timeline, Map<RollupView, Groups> views) implements Cacheable {
 

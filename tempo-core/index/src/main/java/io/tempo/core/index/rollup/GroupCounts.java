@@ -5,11 +5,12 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The spans of one group, counted by cell and bin. For one thread.
+ * The span counts of one group, by time cell and duration bin. Not thread-safe.
  *
- * <p>Encoded, the pairs of cell and bin are places in a rectangle, row by row, and the gaps between
- * them are written with a {@link BitOutput}. Where most counts are 1, a place is repeated instead
- * of having a count. A span then takes about two bytes at the finest resolution.
+ * <p>The encoding treats them as a sparse matrix with a row per cell and a column per bin. A
+ * <em>place</em> is a position in row-major order, and the gaps between non-zero places are written
+ * with {@link BitOutput}. If most counts are 1, a place is repeated instead of storing its count. A
+ * span then takes about two bytes at the finest resolution.
  */
 final class GroupCounts {
 
@@ -21,12 +22,15 @@ final class GroupCounts {
     private static final int DIGIT = 0xFF;
     private static final int LEAST_RADIX_SORTED = 100;
 
-    // Orders of the codes in the header.
+    // The exponential Golomb orders of the header fields.
     private static final int SMALL = 4;
     private static final int BIN = 12;
     private static final int CELL = 24;
 
-    /** Cell, bin and count in one number, so that sorting needs no objects. May repeat a place. */
+    /**
+     * Cell, bin and count packed into a long, so that sorting needs no objects. A cell and bin may
+     * occur repeatedly.
+     */
     private long[] entries = new long[4];
 
     private int size;
@@ -41,7 +45,7 @@ final class GroupCounts {
         }
     }
 
-    /** Removes all counts, and keeps their room. */
+    /** Removes all counts, and keeps the capacity. */
     void clear() {
         size = 0;
     }
@@ -59,7 +63,7 @@ final class GroupCounts {
         }
     }
 
-    /** Sorts by place. A group's places lie close together, so a radix sort needs few passes. */
+    /** Sorts by cell and bin. Entries differ in few bits, so a radix sort needs few passes. */
     void sort() {
         if (size < LEAST_RADIX_SORTED) {
             Arrays.sort(entries, 0, size);
@@ -80,7 +84,7 @@ final class GroupCounts {
         }
     }
 
-    /** A stable sort by counting, into another array. */
+    /** One pass of a stable counting sort, into {@code sorted}. */
     private void sortByDigit(int shift, long[] sorted) {
         int[] next = new int[DIGIT + 2];
         for (int i = 0; i < size; i++) {
@@ -106,14 +110,17 @@ final class GroupCounts {
         return (int) entries[i] & MAX_COUNT;
     }
 
-    /** Converts sorted counts to coarser layers; has the room for that. For one thread. */
+    /** Converts sorted counts to coarser layers, with reusable buffers. Not thread-safe. */
     static final class Coarsener {
         private final long[] byBin = new long[2 * Precision.BIN_LIMIT];
         private final long[] used = new long[byBin.length / Long.SIZE];
 
         private final GroupCounts coarse = new GroupCounts();
 
-        /** The counts in a layer that theirs covers, sorted; valid until the next call. */
+        /**
+         * Converts counts to a layer that {@code from} covers. The result is sorted, and valid
+         * until the next call.
+         */
         GroupCounts convert(GroupCounts counts, Layer from, Layer to) {
             if (from == to) {
                 return counts;
@@ -143,7 +150,7 @@ final class GroupCounts {
         }
     }
 
-    /** Encodes sorted counts, of which there is at least one. */
+    /** Encodes the counts, which must be sorted and not empty. */
     byte[] encode() {
         int low = Integer.MAX_VALUE;
         int high = Integer.MIN_VALUE;
@@ -152,8 +159,8 @@ final class GroupCounts {
             high = Math.max(high, bin(i));
         }
         int width = high - low + 1;
-        // The first pass chooses the codes by the mean length in bits: unlike the mean value, one
-        // span far from the rest hardly moves it.
+        // The first pass chooses the code orders from the mean bit length, which is less sensitive
+        // to outliers than the mean value.
         int places = 0;
         long spans = 0;
         long gapBits = 0;
@@ -187,14 +194,17 @@ final class GroupCounts {
         return out.toBytes();
     }
 
-    /** Walks over the distinct places of sorted entries, in a rectangle of some bins. */
+    /**
+     * Iterates over the distinct places of the sorted entries, in a matrix of {@code width} bins
+     * from {@code low}.
+     */
     private final class Places {
         private final int low;
         private final int width;
         private int entry;
         private long place = -1;
 
-        /** The empty places since the previous one. */
+        /** The number of zero counts before this entry. */
         long gap;
 
         long count;
@@ -220,7 +230,10 @@ final class GroupCounts {
         }
     }
 
-    /** Walks over encoded counts in ascending order; a place may repeat. For one thread. */
+    /**
+     * Iterates over encoded counts in ascending order. A cell and bin may occur repeatedly. Not
+     * thread-safe.
+     */
     static final class Reader {
         long cell;
         int bin;
@@ -231,7 +244,7 @@ final class GroupCounts {
         private final long width;
         private final int gapOrder;
 
-        /** -1 if places are repeated instead of counted. */
+        /** The code order of counts; -1 if entries are repeated instead. */
         private final int countOrder;
 
         private long left;

@@ -19,7 +19,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The groups of one view in one block, numbered tier by tier. Immutable. */
+/**
+ * The dimension values of each group in one view of a rollup. Group IDs are consecutive, tier by
+ * tier. Immutable.
+ */
 final class Groups {
 
     private final RollupView view;
@@ -27,12 +30,18 @@ final class Groups {
     private final int[] dropped;
     private final ByteStrings texts;
 
-    /** By dimension, then by group. A text is its id plus one, and 0 where there is none. */
+    /**
+     * Indexed by dimension, then by group. A string is stored as its ID plus one, and 0 means no
+     * value.
+     */
     private final long[][] values;
 
     private final RowTable table;
 
-    /** By group; null if the rollup has none. Set only while the groups are read. */
+    /**
+     * The sampling weight of each group; null if the rollup has no weights. Assigned only during
+     * decoding.
+     */
     private double[] weights;
 
     private Groups(
@@ -53,7 +62,7 @@ final class Groups {
         return dropped[tier];
     }
 
-    /** The first group of a tier; after the last tier, the number of groups. */
+    /** Returns a tier's first group ID, or the number of groups for the tier after the last. */
     int start(int tier) {
         return tierStart[tier];
     }
@@ -67,7 +76,7 @@ final class Groups {
         return weights == null ? 1 : weights[group];
     }
 
-    /** The values of a group, as {@link TierBuilder#group} takes them. */
+    /** Returns a group's dimension values in the form that {@link TierBuilder#group} accepts. */
     Object[] valuesOf(int group) {
         Object[] all = new Object[values.length + 1];
         all[values.length] = Double.doubleToLongBits(weight(group));
@@ -82,12 +91,15 @@ final class Groups {
         return all;
     }
 
-    /** One row for each group; conditions are attributes with their {@link Dimension#key}. */
+    /**
+     * Returns a table with one row per group. Conditions appear as attributes named by {@link
+     * Dimension#key}.
+     */
     TraceTable table() {
         return table;
     }
 
-    /** Candidates of {@link RollupView#OPERATIONS} as spans with their real fields. */
+    /** Returns a table with one span per exemplar candidate of {@link RollupView#OPERATIONS}. */
     TraceTable table(List<Candidate> spans) {
         RowTable rows = new RowTable(spans.size(), spans.stream().map(Candidate::trace).toList());
         for (int d = 0; d < values.length; d++) {
@@ -145,8 +157,8 @@ final class Groups {
     }
 
     /**
-     * Writes the groups of all views; one that was left out has only a 0. The weights follow at the
-     * end, where release 0.9 ignores them, and only if there are any.
+     * Writes the groups of all views, or a 0 for an omitted view. Any weights come last, where
+     * release 0.9 ignores them.
      */
     static void writeAll(Map<RollupView, List<TierBuilder>> views, PageOutput out) {
         PageOutput weights = new PageOutput();

@@ -3,12 +3,13 @@ package io.tempo.core.index.rollup;
 import java.util.List;
 
 /**
- * A resolution at which spans are counted. Cell {@code c} has the spans that start after {@code c}
- * times its length, up to and including the next multiple, as a step of a query does.
+ * A resolution in time and duration at which spans are counted. Time is divided into
+ * <em>cells</em>: cell {@code c} counts the spans that start in {@code (c * length, (c + 1) *
+ * length]}, like a query step.
  *
- * <p>Cells of 30 s fit the steps of the web UI from half an hour on. Those of 150 s fit its steps
- * for longer ranges, which are multiples of 300 s, and those of Grafana's Traces Drilldown for
- * whole days, which are multiples of 1,350 or 3,600 s.
+ * <p>Cells of 30 s divide the web UI's steps for ranges from half an hour. Cells of 150 s divide
+ * its steps for longer ranges (multiples of 300 s), and those of Grafana's Traces Drilldown for
+ * whole days (multiples of 1,350 or 3,600 s).
  */
 enum Layer {
     SECOND_SKETCHES(1, Precision.SKETCH),
@@ -35,12 +36,12 @@ enum Layer {
         return seconds * SECOND_NANOS;
     }
 
-    /** Whether the counts of another layer follow from those of this one. */
+    /** Whether another layer's counts can be derived from this layer's. */
     boolean covers(Layer other) {
         return other.seconds % seconds == 0 && precision.compareTo(other.precision) >= 0;
     }
 
-    /** The layers that take this one's place when it grows too large to be built. */
+    /** The coarser layers that replace this one if it exceeds its memory limit. */
     List<Layer> substitutes() {
         return switch (this) {
             case SECOND_SKETCHES -> List.of(HALF_MINUTE_SKETCHES, SECOND_COUNTS);

@@ -14,18 +14,18 @@ import java.util.function.BinaryOperator;
 import java.util.function.UnaryOperator;
 
 /**
- * Collects the exemplar and the totals of each group of a tier in each period. Periods are as short
- * as the number of cells allows, and at most a quarter of an hour. Costs one look-up in a hash
- * table per span. For one thread.
+ * Collects an exemplar candidate and duration totals for each group of a tier and each time period.
+ * Periods grow as needed to limit the number of cells, up to 15 minutes. Costs one hash lookup per
+ * span. Not thread-safe.
  */
 final class Periods {
 
     private static final int CELL_BYTES = 200;
 
-    /** Each divides the next. */
+    /** The possible period lengths. Each divides the next, so that cells can be merged. */
     private static final List<Integer> SECONDS = List.of(5, 15, 60, 300, 900);
 
-    /** The lengths of periods for a rollup that has no room for all candidates. */
+    /** Longer periods, used if the candidates exceed the rollup's size budget. */
     private static final List<Integer> LONG_SECONDS = List.of(3600, 4 * 3600, 24 * 3600);
 
     private final long maxCells;
@@ -48,7 +48,10 @@ final class Periods {
             this.key = key;
         }
 
-        /** Whether a span beats all that came before it in stored order. */
+        /**
+         * Whether a span is a better exemplar than the current one. In a tie, the span stored first
+         * wins.
+         */
         boolean isBeatenBy(long itsPriority, long startNanos) {
             int order = best == null ? -1 : Long.compareUnsigned(itsPriority, priority);
             return order < 0 || (order == 0 && startNanos < best.startNanos());
@@ -61,21 +64,21 @@ final class Periods {
     }
 
     /**
-     * No spans yet.
+     * Creates an empty collector.
      *
-     * @param maxShortCells with more cells, periods grow
+     * @param maxShortCells the number of cells at which periods are lengthened
      */
     Periods(long memoryBytes, long maxShortCells) {
         this.maxCells = memoryBytes / CELL_BYTES;
         this.maxShortCells = Math.min(maxShortCells, maxCells);
     }
 
-    /** Whether the memory is used up; the content is then incomplete. */
+    /** Whether the memory limit is exceeded, in which case the content is incomplete. */
     boolean isFull() {
         return cells.size() > maxCells;
     }
 
-    /** Adds a span to the totals of its cell, and returns that. */
+    /** Adds a span to the totals of its cell, and returns the cell. */
     Cell add(int group, long startNanos, long durationNanos) {
         while (cells.size() >= maxShortCells && seconds < SECONDS.getLast()) {
             seconds = SECONDS.get(SECONDS.indexOf(seconds) + 1);
@@ -86,7 +89,10 @@ final class Periods {
         return cell;
     }
 
-    /** Moves each cell to the group of a changed candidate, and merges the cells that meet. */
+    /**
+     * Applies {@code change} to each cell's candidate, and merges the cells that then share a group
+     * and period.
+     */
     void replace(UnaryOperator<Candidate> change) {
         List<Cell> before = cells;
         cells = new ArrayList<>();
@@ -102,7 +108,7 @@ final class Periods {
     }
 
     private Cell cell(int group, long startNanos, long durationNanos) {
-        // Histograms leave out durations below 2, so these have a candidate of their own.
+        // Histograms omit durations below 2 ns, so these spans get a separate candidate.
         long key =
                 2 * ((startNanos - 1) / (seconds * Layer.SECOND_NANOS))
                         + (durationNanos < 2 ? 1 : 0);
@@ -128,12 +134,15 @@ final class Periods {
         table[at] = cell;
     }
 
-    /** The length of the periods in seconds, then the candidates. */
+    /** Encodes the period length in seconds, followed by the candidates. */
     byte[] exemplars() {
         return encode(seconds, cells.stream().map(cell -> cell.best).toList());
     }
 
-    /** As {@link #exemplars}, with the shortest of the long periods that fits into some bytes. */
+    /**
+     * Like {@link #exemplars}, with the shortest of {@link #LONG_SECONDS} whose page fits into
+     * {@code maxBytes}; empty if none does.
+     */
     Optional<byte[]> fewerExemplars(long maxBytes) {
         return LONG_SECONDS.stream()
                 .map(length -> encode(length, bestOfPeriods(length * Layer.SECOND_NANOS)))
@@ -160,7 +169,7 @@ final class Periods {
         return out.toByteArray();
     }
 
-    /** For each group the number of its hours, then each hour with its totals. */
+    /** Encodes, for each group, the number of hours and then each hour with its totals. */
     byte[] totals() {
         cells.sort(Comparator.comparingInt(cell -> cell.group));
         PageOutput out = new PageOutput();

@@ -2,16 +2,19 @@ package io.tempo.core.index.rollup;
 
 import io.tempo.core.traceql.metrics.SketchKeys;
 
-/** How finely durations are told apart, from coarse to fine. Each class of durations is a bin. */
+/**
+ * The resolution of durations, from coarse to fine. A <em>bin</em> is one histogram bucket of
+ * durations.
+ */
 enum Precision {
-    /** One bin, 0. */
+    /** All durations are in bin 0. */
     NONE,
     /** Bin e has the durations above 2<sup>e-1</sup> up to 2<sup>e</sup>; bin 0 those below 2. */
     POWERS_OF_TWO,
     /** The buckets of the quantile sketch; bin 0 is zero, bin 1 one nanosecond. */
     SKETCH;
 
-    /** Every bin is closer to zero than this. */
+    /** The exclusive limit of a bin's absolute value. */
     static final int BIN_LIMIT = 1 << 13;
 
     private static final int KEY_OFFSET = SketchKeys.of(1) - 1;
@@ -22,7 +25,7 @@ enum Precision {
         return SketchKeys.of((double) nanos) - Long.signum(nanos) * KEY_OFFSET;
     }
 
-    /** The bin that contains a bin of a precision that is at least as fine. */
+    /** Converts a bin of an equal or finer precision to this precision. */
     int of(int bin, Precision finer) {
         if (this == finer) {
             return bin;
@@ -30,7 +33,7 @@ enum Precision {
         return this == NONE || bin <= 1 ? 0 : Math.ceilDiv(bin - 1, BINS_PER_POWER);
     }
 
-    /** A duration in a bin. */
+    /** Returns a representative duration for a bin, in nanoseconds. */
     double nanos(int bin) {
         return switch (this) {
             case NONE -> 0;

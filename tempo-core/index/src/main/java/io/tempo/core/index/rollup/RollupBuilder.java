@@ -16,17 +16,21 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Builds the rollup of one block. What does not fit is left out: dimensions with too many values,
- * and sections beyond the size budget. For one thread.
+ * Builds the rollup of one block. Omits high-cardinality dimensions, and sections that exceed the
+ * size budget. Not thread-safe.
  */
 final class RollupBuilder implements IndexPart.Builder {
 
-    /** A day file holds the rollup a second time. */
+    /**
+     * The size budget as a fraction of the block. It is spent twice, since a day file copies the
+     * rollup.
+     */
     private static final double SHARE_OF_BLOCK = 0.03;
 
     /**
-     * Without this layer, a quantile of requests scans each block that an edge of a step cuts. It
-     * gets a share of its own, since in blocks of hours the other sections leave no room.
+     * Without this layer, a quantile query over requests scans each block that crosses a step
+     * boundary. It has its own budget, since in blocks that span hours the other sections use up
+     * the main one.
      */
     private static final RollupSection REQUEST_SKETCHES =
             new RollupSection.OfCounts(
@@ -34,7 +38,7 @@ final class RollupBuilder implements IndexPart.Builder {
 
     private static final double SHARE_OF_REQUEST_SKETCHES = 0.01;
 
-    /** Added to the first share, so that small blocks have a rollup too. */
+    /** Added to the size budget, so that small blocks get a rollup too. */
     private static final int LEAST_BYTES = 32 << 10;
 
     private static final int BLOCK_BYTES_PER_GROUP = 4000;
@@ -43,13 +47,16 @@ final class RollupBuilder implements IndexPart.Builder {
     private static final int MAX_GROUPS = 30_000;
     private static final int GROUP_BYTES = 500;
 
-    /** The tiers each have a buffer and layers, three of them exemplars; few fill all of that. */
+    /**
+     * Divides the memory among the tiers' buffers, layers and exemplars. It overcommits, since few
+     * of them reach their limit.
+     */
     private static final int MEMORY_SHARES = 16;
 
     private static final long MAX_TIER_BYTES = 8 << 20;
     private static final long MAX_PAGE_BYTES = 12 << 20;
 
-    /** A layer is stored beside a finer one only if it is this many times smaller. */
+    /** A layer is stored in addition to a finer one only if it is this many times smaller. */
     private static final int LEAST_GAIN = 3;
 
     private final long requestSketchBytes;
@@ -98,7 +105,7 @@ final class RollupBuilder implements IndexPart.Builder {
         if (maxBytes <= 0) {
             return;
         }
-        // In two steps, so that little is spent on fine layers for which there is no room.
+        // Basic sections go first, so that fine layers that cannot fit are abandoned early.
         keep(RollupSection.BASIC);
         keep(RollupSection.FINE);
         if (!kept.containsKey(REQUEST_SKETCHES)) {
@@ -117,7 +124,7 @@ final class RollupBuilder implements IndexPart.Builder {
         return LEAST_BYTES + (long) (blockBytes * SHARE_OF_BLOCK);
     }
 
-    /** Keeps the pages that fit the budget, without those that others make unnecessary. */
+    /** Builds the sections, and keeps those that fit the budget and are not redundant. */
     private void keep(List<RollupSection> sections) throws IOException {
         long maxPageBytes = Math.min(MAX_PAGE_BYTES, maxBytes - bytes(kept));
         Map<RollupSection, byte[]> pages = new HashMap<>(kept);
@@ -135,7 +142,8 @@ final class RollupBuilder implements IndexPart.Builder {
             if (bytes(with) <= maxBytes) {
                 kept = with;
             } else if (section instanceof RollupSection.OfExemplars(RollupView view, int tier)) {
-                // A chart of days needs only few exemplars. Half the room stays for later counts.
+                // A chart over days needs few exemplars. Leave half of the space for later
+                // sections.
                 views.get(view)
                         .fewerExemplars(tier, (maxBytes - bytes(kept)) / 2)
                         .ifPresent(page -> kept.put(section, page));

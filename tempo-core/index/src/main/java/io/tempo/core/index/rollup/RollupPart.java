@@ -10,7 +10,9 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Writes rollups: that of a block, and those of a day's blocks side by side. */
+/**
+ * Writes a block's rollup to its index, and copies the rollups of a day's blocks to their day file.
+ */
 public final class RollupPart implements IndexPart {
 
     /** One {@link Directory} for each member; an empty page for a member without a rollup. */
@@ -31,7 +33,8 @@ public final class RollupPart implements IndexPart {
     }
 
     /**
-     * Whether a day file has the whole rollups of its members. If not, their own indexes have more.
+     * Whether a day file has all rollup sections of its blocks. Otherwise the rest are only in the
+     * blocks' own indexes.
      *
      * @throws IOException if the file is missing or damaged
      */
@@ -39,7 +42,7 @@ public final class RollupPart implements IndexPart {
         return Sums.of(file).hasAllSections();
     }
 
-    /** The stored bytes by which the rollup in a block's index exceeds its usual share. */
+    /** Returns the stored bytes by which a block's rollup exceeds its main size budget. */
     public static long bytesBeyondShare(IndexFile block) {
         long share = RollupBuilder.usualBytes(block.members().getFirst().dataBytes());
         return Math.max(0, block.bytes(SECTIONS, 0, block.pageCount(SECTIONS)) - share);
@@ -68,7 +71,10 @@ public final class RollupPart implements IndexPart {
         }
     }
 
-    /** The sums come first. The members' sections get the rest, in the order of importance. */
+    /**
+     * Writes the sums, and fills the remaining space with the blocks' own sections, most important
+     * first.
+     */
     @Override
     public void mergeGroup(
             List<IndexFile> blocks, IndexWriter out, long memoryBytes, long spareBytes)
@@ -116,12 +122,15 @@ public final class RollupPart implements IndexPart {
                 .sum();
     }
 
-    /** The end of those of some sections that the index of a block has. */
+    /** Returns the exclusive end of the sections in {@code [from, to)} that a block's index has. */
     private static int end(IndexFile block, int from, int to) {
         return Math.clamp(block.pageCount(SECTIONS), from, to);
     }
 
-    /** Copies some sections with one read of each block. A single one may exceed the memory. */
+    /**
+     * Copies the sections {@code [from, to)} with one read per block. A single section may exceed
+     * the memory limit.
+     */
     private static void copy(List<IndexFile> blocks, int from, int to, IndexWriter out)
             throws IOException {
         List<List<ByteBuffer>> pages = new ArrayList<>();

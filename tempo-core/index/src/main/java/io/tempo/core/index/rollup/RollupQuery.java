@@ -22,13 +22,13 @@ import java.util.Optional;
 /** A metrics query that rollups can answer. Immutable; thread-safe. */
 public final class RollupQuery {
 
-    /** A batch ends with the rollup that takes it beyond this. */
+    /** A batch takes no more rollups once it exceeds this size. */
     private static final int BATCH_BYTES = Rollups.READ_BYTES;
 
     private final MetricsPlan plan;
     private final List<ViewQuery> functions;
 
-    /** Whether a block is left to a scan if its rollup has too few exemplars. */
+    /** Whether a block must be scanned if its rollup has too few exemplars. */
     private final boolean needsExemplars;
 
     private RollupQuery(MetricsPlan plan, List<ViewQuery> functions, boolean needsExemplars) {
@@ -37,7 +37,7 @@ public final class RollupQuery {
         this.needsExemplars = needsExemplars;
     }
 
-    /** Empty if the query needs something that no rollup has. */
+    /** Plans a metrics query; empty if rollups cannot answer it. */
     public static Optional<RollupQuery> of(MetricsPlan plan) {
         List<Aggregation> all = plan.aggregations();
         List<ViewQuery> functions = all.stream().flatMap(a -> ViewQuery.of(a).stream()).toList();
@@ -60,14 +60,15 @@ public final class RollupQuery {
     }
 
     /**
-     * What some blocks contribute to the answer.
+     * The partial result of a batch.
      *
-     * @param members their numbers in the file
+     * @param members the blocks that it covers, by their position in the index file
      */
     public record Answer(PartialSeries series, BitSet members) {}
 
     /**
-     * Plans the reads of a file. Members that are in no batch, or not in its answer, need a scan.
+     * Plans the reads of an index file. Blocks that no batch's {@link Answer} covers must be
+     * scanned.
      *
      * @param members the blocks that the query covers
      * @throws IOException if the file is missing or damaged
@@ -79,7 +80,7 @@ public final class RollupQuery {
         }
         BitSet left = (BitSet) members.clone();
         BitSet withExemplars = new BitSet();
-        // On a short axis, exemplars lie closer together than those of a sum.
+        // A short time range needs denser exemplars than sums have.
         if (functions.stream().allMatch(f -> !f.hasExemplars() || f.exemplars().isAligned())) {
             planSums(file, left, withExemplars, batches);
         }
@@ -92,10 +93,11 @@ public final class RollupQuery {
     }
 
     /**
-     * Plans the reads of the longest sums that fit, and takes their members out of a set.
+     * Plans the reads of the longest usable sums, and removes their blocks from {@code left}.
      *
-     * @param withExemplars gets the members whose exemplars a sum gives, although its counts do not
-     *     fit. Their own exemplars are many times larger than their counts
+     * @param withExemplars receives the blocks that take only their exemplars from a sum, because
+     *     its counts do not fit the steps. That saves reading their own exemplars, which are much
+     *     larger than their counts
      */
     private void planSums(IndexFile file, BitSet left, BitSet withExemplars, List<Batch> batches)
             throws IOException {
@@ -117,7 +119,9 @@ public final class RollupQuery {
         }
     }
 
-    /** Adds those of some sums to the batches that can answer; returns their members. */
+    /**
+     * Adds each given sum that can answer the query to the batches, and returns the blocks covered.
+     */
     private BitSet add(Rollups rollups, Sums sums, BitSet numbers, Use use, List<Batch> batches)
             throws IOException {
         BitSet members = new BitSet();
@@ -131,7 +135,7 @@ public final class RollupQuery {
         return members;
     }
 
-    /** A rollup by its number, and the members that it describes, from one to before another. */
+    /** A rollup's position in its part, and the blocks {@code [from, to)} that it covers. */
     private record Source(int number, int from, int to, Use use) {}
 
     /** Adds a rollup to the batches; false if it cannot answer. */
@@ -148,7 +152,10 @@ public final class RollupQuery {
         return readings.isPresent();
     }
 
-    /** One for each function, or none at all if the rollup has no spans on the axis. */
+    /**
+     * Plans one read per function. Returns an empty list if the rollup has no spans in the time
+     * range, and nothing if it cannot answer.
+     */
     private Optional<List<RollupRead>> readings(Rollups rollups, Source source) throws IOException {
         if (!rollups.has(source.number)) {
             return Optional.empty();
@@ -174,7 +181,9 @@ public final class RollupQuery {
                 : Optional.empty();
     }
 
-    /** The rollups of earlier releases have no weights. */
+    /**
+     * Whether the blocks may have sampling thresholds, which a rollup without weights would ignore.
+     */
     private static boolean mayHaveThresholds(IndexFile file, Source source) throws IOException {
         BitSet rowGroups = new BitSet();
         rowGroups.set(
@@ -186,8 +195,8 @@ public final class RollupQuery {
     }
 
     /**
-     * Rollups of one file whose pages are in memory together. It does not hold their directories,
-     * since a query may have planned thousands. For one thread.
+     * Rollups of one file that are read together. A batch does not retain their directories, since
+     * a query may plan thousands. Not thread-safe.
      */
     public final class Batch {
         private final Rollups rollups;
@@ -211,7 +220,7 @@ public final class RollupQuery {
             }
         }
 
-        /** Heap bytes that {@link #read} takes beside the series, about. */
+        /** The estimated heap bytes that {@link #read} needs, excluding the result. */
         public long memoryBytes() {
             return 2 * (neededBytes + Rollups.BYTES_WORTH_A_READ);
         }
@@ -235,7 +244,7 @@ public final class RollupQuery {
             BitSet answered = new BitSet();
             for (Source source : sources) {
                 List<RollupRead> readings = readings(rollups, source).orElseThrow();
-                // No block of a sum is scanned for the sake of an exemplar.
+                // Missing exemplars never justify scanning all blocks of a sum.
                 boolean takesAny =
                         !needsExemplars
                                 || source.use != Use.ALL

@@ -19,10 +19,12 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.IntUnaryOperator;
 
-/** What one function of a query takes from a rollup or a sum. For one thread. */
+/**
+ * Reads the counts and exemplars of one metrics function from a rollup or a sum. Not thread-safe.
+ */
 final class RollupRead {
 
-    /** At least one in so many of a block's slots must get an exemplar. */
+    /** At least one in this many of a block's exemplar slots must be filled. */
     private static final long MIN_SLOT_PART = 3;
 
     private final ViewQuery query;
@@ -32,7 +34,7 @@ final class RollupRead {
     private final TableEvaluation evaluation;
     private final Bits selected;
 
-    /** The sections that it needs, with the numbers of their pages. */
+    /** The sections to read, with their page numbers. */
     private final Map<RollupSection, Integer> needed = new LinkedHashMap<>();
 
     private List<Candidate> exemplars = List.of();
@@ -47,7 +49,7 @@ final class RollupRead {
         this.selected = evaluation.candidates();
     }
 
-    /** What is taken from a rollup. */
+    /** Which data to read from a rollup. */
     enum Use {
         ALL,
         COUNTS,
@@ -102,7 +104,10 @@ final class RollupRead {
                         .any(groups.start(tier), groups.start(tier + 1));
     }
 
-    /** The sections that each have what the function adds up, in cells that fit the axis. */
+    /**
+     * Returns the alternative sections that are precise enough for the function and the query's
+     * steps.
+     */
     private List<RollupSection> sources(int tier) {
         if (query.precision().isEmpty()) {
             return timeline.fits(axis, Layer.HOUR_NANOS)
@@ -132,16 +137,19 @@ final class RollupRead {
         return smallest != null;
     }
 
-    /** The pages of {@link Rollups#sections} that the other methods are to be given. */
+    /**
+     * The pages of {@link Rollups#sections} that {@link #chooseExemplars} and {@link #addTo} need.
+     */
     Iterable<Integer> pages() {
         return needed.values();
     }
 
     /**
-     * Finds the block's best span in each slot of exemplars.
+     * Chooses the best candidate for each exemplar slot.
      *
-     * @return false if the axis ends within a quarter of an hour whose best span is too late, or if
-     *     slots are much shorter than the {@link Periods} and too many would stay empty
+     * @return false if the candidates are insufficient: the best span of the last 15-minute period
+     *     starts after the time range, or slots are so much shorter than the {@link Periods} that
+     *     too many stay empty
      */
     boolean chooseExemplars(Map<Integer, ByteBuffer> pages) throws IOException {
         ExemplarSlots slots = query.exemplars();
@@ -223,7 +231,7 @@ final class RollupRead {
         long cellNanos = layer.cellNanos();
         int target = -1;
         int interval = -1;
-        long lastCell = -1; // that is known to be in that interval
+        long lastCell = -1; // the last cell known to lie in the current interval
         for (GroupCounts.Reader in = new GroupCounts.Reader(encoded); in.next(); ) {
             if (in.cell > lastCell) {
                 long time = timeline.timeOf(in.cell, cellNanos);

@@ -19,14 +19,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** One page of a block's rollup: something about the groups of one tier of a view. */
+/** Identifies one page of a rollup: the counts, exemplars or totals of one tier of a view. */
 sealed interface RollupSection {
 
     RollupView view();
 
     int tier();
 
-    /** For each group, its {@link GroupCounts} after their length in bytes. */
+    /** The length-prefixed {@link GroupCounts} of each group. */
     record OfCounts(RollupView view, int tier, Layer layer) implements RollupSection {}
 
     /** The {@link Candidate}s for exemplars. */
@@ -38,16 +38,18 @@ sealed interface RollupSection {
     /** The sections for the first screens of the web UI and of Traces Drilldown. */
     List<RollupSection> BASIC = basic();
 
-    /** The sections for other steps and for edges inside cells, and those that only save time. */
+    /**
+     * The sections for other step sizes and unaligned ranges, and those that only speed up queries.
+     */
     List<RollupSection> FINE = fine();
 
     /**
-     * All sections in their stored order. It is also the order of their importance, in which they
-     * are kept while the size budget lasts. New ones are appended: a file may have fewer or more.
+     * All sections in stored order, which is also their priority for the size budget. Append new
+     * ones, since files of other releases may have fewer or more.
      */
     List<RollupSection> ALL = Stream.concat(BASIC.stream(), FINE.stream()).toList();
 
-    /** Whether the content of a section follows from that of another. */
+    /** Whether {@code section} can be derived from {@code source}. */
     static boolean follows(RollupSection section, RollupSection source) {
         return (section instanceof OfCounts coarser && source instanceof OfCounts finer)
                 ? finer.view == coarser.view

@@ -17,9 +17,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Which spans are counted, by what they are grouped, and which duration is measured. A query uses
- * the first view whose conditions it has and that has all its other fields. The views are part of
- * the stored format.
+ * Defines which spans a rollup counts, how it groups them, and which duration it measures. A query
+ * uses the first view whose conditions are part of its filter, and whose dimensions cover its other
+ * fields. The views are part of the stored format.
  */
 // The lists are unmodifiable, and so are the records in them.
 @SuppressWarnings("ImmutableEnumChecker")
@@ -85,7 +85,7 @@ enum RollupView {
         this.weightBit = bit(Dimension.WEIGHT);
     }
 
-    /** The number of sets of groups that are stored apart. */
+    /** The number of tiers, which are sets of groups that are stored separately. */
     int tiers() {
         return this == OPERATIONS ? 3 : 1;
     }
@@ -100,12 +100,15 @@ enum RollupView {
                 : INNER;
     }
 
-    /** How many shares of memory a tier's layers get. The pages need the finest of these two. */
+    /**
+     * The multiplier for the memory limit of a tier's layers. Calls and requests get more, since
+     * the web UI needs their finest layer.
+     */
     int layerShares(int tier) {
         return this == CALLS ? 4 : this == OPERATIONS && tier == REQUESTS ? 3 : 1;
     }
 
-    /** The bit of a dimension in a set of this view's dimensions. */
+    /** Returns a dimension's bit in a mask of this view's dimensions. */
     int bit(Dimension dimension) {
         return 1 << dimensions.indexOf(dimension);
     }

@@ -12,12 +12,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Rollups that lie side by side in a file: those of its members, or their {@link Sums}.
+ * Reads the rollups in an index file: either those of its blocks, or their {@link Sums}.
  * Thread-safe.
  *
- * @param directories the part with a {@link Directory} for each rollup
- * @param sections the part that has, for each {@link RollupSection}, a page for each rollup
- * @param order the place of each section in that part
+ * @param directories the name of the part with a {@link Directory} for each rollup
+ * @param sections the name of the part with a page for each {@link RollupSection} and rollup
+ * @param order the position of each section in that part
  */
 record Rollups(
         IndexFile file,
@@ -26,13 +26,16 @@ record Rollups(
         Map<RollupSection, Integer> order,
         int count) {
 
-    /** A bucket sends about this much in the time that one more read takes. */
+    /** An object store transfers about this many bytes in the latency of one request. */
     static final int BYTES_WORTH_A_READ = 512 << 10;
 
-    /** A read ends with the page that takes it beyond this. */
+    /** A read takes no more pages once it exceeds this size. */
     static final int READ_BYTES = 4 << 20;
 
-    /** The wanted pages of a group are scattered, and a query reads dozens of groups at a time. */
+    /**
+     * The largest gap to read through in a group of large blocks. It is small because the wanted
+     * pages are scattered, and a query reads dozens of groups at once.
+     */
     private static final int MAX_GAP_IN_GROUP = 96 << 10;
 
     /** Larger reads would push everything else out of the cache. */
@@ -50,7 +53,7 @@ record Rollups(
                 file.members().size());
     }
 
-    /** The number of a page of {@link #sections}; -1 if the file has none for the section. */
+    /** Returns a section's page number in {@link #sections}; -1 if the file has no such page. */
     int page(int rollup, RollupSection section) {
         int number = order.getOrDefault(section, -1);
         int page = number * count + rollup;
@@ -63,7 +66,7 @@ record Rollups(
         return page < 0 ? 0 : file.pageBytes(sections, page);
     }
 
-    /** Whether a rollup was not left out. */
+    /** Whether the file stores this rollup. */
     boolean has(int rollup) {
         return file.pageCount(directories) == count && file.pageBytes(directories, rollup) > 0;
     }
@@ -72,7 +75,7 @@ record Rollups(
         return file.decoded(directories, rollup, Directory.class, Directory::decode);
     }
 
-    /** Caches the pages of some directories, with few reads. */
+    /** Loads the directories of the given rollups into the cache, coalescing nearby reads. */
     void prefetchDirectories(BitSet rollups) throws IOException {
         for (int from = rollups.nextSetBit(0); from >= 0; ) {
             int to = endOfRead(directories, rollups, from);
@@ -81,7 +84,10 @@ record Rollups(
         }
     }
 
-    /** Some pages of {@link #sections} by their numbers; those near each other share a read. */
+    /**
+     * Reads the wanted pages of {@link #sections}, coalescing nearby reads. The result is keyed by
+     * page number.
+     */
     Map<Integer, ByteBuffer> read(BitSet wanted, boolean mayCache) throws IOException {
         Map<Integer, ByteBuffer> pages = new HashMap<>();
         for (int from = wanted.nextSetBit(0); from >= 0; ) {

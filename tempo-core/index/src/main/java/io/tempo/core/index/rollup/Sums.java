@@ -16,12 +16,12 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Lists the summed rollups of a group of large blocks. A sum is an ordinary rollup of a run of
- * members, with only the coarse layers. Runs are nested, so a query takes the longest that it can
- * use, and single members only around the edges of its steps. Immutable.
+ * Lists the summed rollups in a group of large blocks. A sum is an ordinary rollup, with only
+ * coarse layers, of a <em>run</em> of consecutive blocks. Runs are nested, so a query uses the
+ * longest possible, and reads individual blocks' rollups only near step boundaries. Immutable.
  *
- * @param runs by level, the cheapest to read first
- * @param hasAllSections false if the file had no room for some sections of its members' rollups
+ * @param runs sorted by level, the cheapest to read first
+ * @param hasAllSections false if some sections of the blocks' own rollups did not fit into the file
  */
 record Sums(List<Run> runs, boolean hasAllSections) implements Cacheable {
     static final String PART = "rollup.sums.1";
@@ -31,7 +31,7 @@ record Sums(List<Run> runs, boolean hasAllSections) implements Cacheable {
     private static final Map<RollupSection, Integer> ORDER =
             Maps.toMap(CoarseRollup.SUMMED, CoarseRollup.SUMMED::indexOf);
 
-    /** The members of a sum, from one to before another. Runs of one level do not overlap. */
+    /** The blocks {@code [from, to)} of a sum. Runs of one level do not overlap. */
     record Run(int level, int from, int to) {
         boolean isWithin(BitSet members) {
             return members.nextClearBit(from) >= to;

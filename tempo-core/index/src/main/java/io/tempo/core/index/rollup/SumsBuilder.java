@@ -13,16 +13,15 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Makes the {@link Sums} of a group of blocks, each from the sums below it. Each length of run has
- * two levels: the sums {@linkplain CoarseRollup#byService by service}, then the whole ones. For one
- * thread.
+ * Builds the {@link Sums} of a group of blocks bottom-up. Each run length has two levels: the sums
+ * {@linkplain CoarseRollup#byService by service}, then those with all dimensions. Not thread-safe.
  */
 final class SumsBuilder {
 
-    /** The members in a run, by its depth. The first has all. */
+    /** The number of blocks per run at each depth. The top run covers all blocks. */
     private static final List<Integer> RUN_LENGTHS = List.of(Integer.MAX_VALUE, 16, 4, 1);
 
-    /** A sum by service is kept if it has at most this share of the bytes of the whole one. */
+    /** A sum by service is kept only if it is at most this fraction of the full sum's size. */
     private static final double MAX_SHARE_BY_SERVICE = 0.7;
 
     private static final ByteBuffer LEFT_OUT = ByteBuffer.allocate(0);
@@ -36,9 +35,10 @@ final class SumsBuilder {
     private int levels = 2 * RUN_LENGTHS.size();
 
     /**
-     * Reads the blocks' rollups and adds them up.
+     * Reads the blocks' rollups and sums them.
      *
-     * @param maxBytes of all sums, which stay in memory. Beyond it, the shortest runs get none
+     * @param maxBytes the limit for all sums, which stay in memory. Above it, the shortest runs are
+     *     dropped
      * @param check throws if the work was cancelled
      */
     SumsBuilder(List<IndexFile> blocks, long maxBytes, Runnable check) throws IOException {
@@ -50,7 +50,7 @@ final class SumsBuilder {
         }
     }
 
-    /** Empty if a member has no rollup, or the sum is too large. */
+    /** Sums the blocks {@code [from, to)}; empty if one has no rollup, or the sum is too large. */
     private Optional<CoarseRollup> sum(int depth, int from, int to) throws IOException {
         check.run();
         boolean isMember = depth == RUN_LENGTHS.size() - 1;

@@ -11,12 +11,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The groups of one tier of a view, and their counts. With too many groups it <em>drops</em> a
- * dimension, and merges the groups that differ only in that. For one thread.
+ * Builds the groups and counts of one tier of a view. If there are too many groups, it
+ * <em>drops</em> a dimension, and merges the groups that differ only in that dimension. Not
+ * thread-safe.
  */
 final class TierBuilder {
 
-    /** Every query reads the texts of all groups. */
+    /** Limits the total length of the groups' strings, since every query reads them all. */
     private static final int MAX_TEXT_CHARS = 1 << 19;
 
     private final RollupView view;
@@ -29,7 +30,7 @@ final class TierBuilder {
 
     private final TierCounts counts;
 
-    /** Null if the view has none, or they took too much memory. */
+    /** Exemplars and totals; null if the view has none, or they exceeded their memory limit. */
     private Periods periods;
 
     TierBuilder(RollupView view, int maxGroups, TierCounts counts, Periods periods) {
@@ -39,7 +40,9 @@ final class TierBuilder {
         this.periods = periods;
     }
 
-    /** For each group, a String or null for each text and a Long for each other dimension. */
+    /**
+     * The dimension values of each group: a String or null for text dimensions, otherwise a Long.
+     */
     List<List<Object>> groups() {
         return groups;
     }
@@ -53,7 +56,10 @@ final class TierBuilder {
         return (dropped & view.bit(dimension)) == 0;
     }
 
-    /** The number of the group with these values. A new group must get a span before a drop. */
+    /**
+     * Returns the ID of the group with these values, creating it if needed. Add a span to a new
+     * group before calling {@link #drop}.
+     */
     int group(Object[] values) {
         for (int d = 0; d < values.length; d++) {
             if ((dropped & 1 << d) != 0) {
@@ -86,8 +92,9 @@ final class TierBuilder {
     }
 
     /**
-     * Drops the last dimension that doubles the groups. If there is none, since several depend on
-     * each other, it drops the one with the most values.
+     * Drops dimensions until the tier fits. Prefers the last dimension whose removal halves the
+     * number of groups. If there is none, because dimensions are correlated, drops the one with the
+     * most values.
      */
     void shrink() {
         while (isFull()) {
@@ -121,7 +128,10 @@ final class TierBuilder {
         return rest.size();
     }
 
-    /** The number of a dimension's values, or their length if that is what exceeds its limit. */
+    /**
+     * Returns a dimension's cardinality, or the total length of its values if only the text limit
+     * is exceeded.
+     */
     private long size(int dimension) {
         return groups.stream()
                 .map(group -> group.get(dimension))
@@ -134,7 +144,7 @@ final class TierBuilder {
                 .sum();
     }
 
-    /** Gives all groups new numbers. */
+    /** Drops a dimension, which merges and renumbers the groups. */
     void drop(Dimension dimension) {
         List<List<Object>> before = groups;
         dropped |= view.bit(dimension);
@@ -154,7 +164,7 @@ final class TierBuilder {
         return periods == null ? Optional.empty() : periods.fewerExemplars(maxBytes);
     }
 
-    /** Adds the pages of those of some sections that are this tier's and could be built. */
+    /** Adds this tier's pages for the requested sections, skipping those that cannot be built. */
     void addPages(
             int tier,
             List<RollupSection> sections,

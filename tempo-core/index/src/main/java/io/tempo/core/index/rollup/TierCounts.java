@@ -13,11 +13,11 @@ import java.util.Map;
 /**
  * Counts the spans of one tier's groups within a memory limit. Spans are buffered, sorted, and
  * encoded as runs. They are kept in the finest layer until that grows too large, then in its
- * {@linkplain Layer#substitutes substitutes}. For one thread.
+ * {@linkplain Layer#substitutes substitutes}. Not thread-safe.
  */
 final class TierCounts {
 
-    /** Of a buffered span, with the room that its array has to grow. */
+    /** Heap bytes per buffered span, including spare array capacity. */
     private static final int SPAN_BYTES = 12;
 
     private static final int RUN_BYTES = 24;
@@ -30,7 +30,7 @@ final class TierCounts {
     private boolean hasSpilled;
     private List<Runs> kept = List.of(new Runs(Layer.SECOND_SKETCHES));
 
-    /** The counts of one layer: for each group, some encoded runs that add up. */
+    /** The counts of one layer. Each group has a list of encoded runs, whose sum is its counts. */
     private final class Runs {
         final Layer layer;
         final List<List<byte[]>> byGroup = new ArrayList<>();
@@ -53,7 +53,7 @@ final class TierCounts {
             bytes += run.length + RUN_BYTES;
         }
 
-        /** Decodes the runs of a group into {@code counts}, in place of what that had. */
+        /** Replaces the content of {@code counts} with a group's decoded runs. */
         GroupCounts merged(int group, GroupCounts counts) throws IOException {
             counts.clear();
             for (byte[] run : byGroup.get(group)) {
@@ -77,9 +77,9 @@ final class TierCounts {
     }
 
     /**
-     * No spans yet.
+     * Creates empty counts.
      *
-     * @param maxBytes of each layer
+     * @param maxBytes the memory limit of each layer
      */
     TierCounts(long maxBufferBytes, long maxBytes, GroupCounts.Coarsener coarsener) {
         this.maxBufferBytes = maxBufferBytes;
@@ -87,7 +87,7 @@ final class TierCounts {
         this.coarsener = coarsener;
     }
 
-    /** Adds a span. A new group has the number after the highest so far. */
+    /** Adds a span. New groups must have consecutive IDs. */
     void add(int group, long startNanos, long durationNanos) throws IOException {
         if (group == buffers.size()) {
             buffers.add(null);
@@ -103,7 +103,7 @@ final class TierCounts {
         }
     }
 
-    /** Merges groups: each gets a new number, and those with the same are one. */
+    /** Renumbers the groups, and merges those that get the same ID. */
     void renumber(int[] numbers, int groups) {
         List<GroupCounts> merged = new ArrayList<>(Collections.nCopies(groups, null));
         for (int group = 0; group < buffers.size(); group++) {
@@ -149,7 +149,7 @@ final class TierCounts {
             return;
         }
         Runs merged = runs.in(runs.layer);
-        // With less room left, the next spills would each merge all runs again.
+        // Require some headroom, or each later spill would merge all runs again.
         if (merged.bytes <= maxBytes * 3 / 4) {
             fitting.add(merged);
             return;
@@ -160,9 +160,10 @@ final class TierCounts {
     }
 
     /**
-     * The pages of some layers, as far as they follow from what was kept. No span is added later.
+     * Encodes the wanted layers that can be derived from the retained ones. Do not add spans
+     * afterwards.
      *
-     * @param maxPageBytes work on a larger page is given up
+     * @param maxPageBytes larger pages are omitted
      */
     Map<Layer, byte[]> pages(List<Layer> wanted, long maxPageBytes) throws IOException {
         if (hasSpilled) {

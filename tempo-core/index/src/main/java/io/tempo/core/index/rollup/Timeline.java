@@ -11,8 +11,8 @@ import java.util.Arrays;
 import java.util.TreeMap;
 
 /**
- * When the spans of a block start: the first and the last time in each hour that has any. An edge
- * of a step may cut a cell as long as all its spans are on one side. Immutable.
+ * The first and last span start time in each hour of a block. With these bounds, a query can use a
+ * cell that crosses a step boundary if all its spans are on one side. Immutable.
  */
 final class Timeline {
 
@@ -23,8 +23,9 @@ final class Timeline {
     private final long[] last;
 
     /**
-     * A scan skips traces that lie outside its window, also those with a span that starts inside
-     * and has, say, no end. Windows with an edge in this range may be affected.
+     * Bounds the times at which spans start outside their trace's time range, as when a span has no
+     * end time. A scan filters by the trace's range, so it can disagree with the rollup if the
+     * query starts or ends within these bounds.
      */
     private final long irregularFrom;
 
@@ -42,13 +43,16 @@ final class Timeline {
         return (nanos - 1) / Layer.HOUR_NANOS;
     }
 
-    /** Whether a scan counts every span that starts on the axis. */
+    /**
+     * Whether a scan would count every span that starts in the query's time range, as the rollup
+     * does.
+     */
     boolean isRegular(TimeAxis axis) {
         return (axis.startNanos() < irregularFrom || axis.startNanos() > irregularTo)
                 && (axis.endNanos() < irregularFrom || axis.endNanos() > irregularTo);
     }
 
-    /** Whether a span may start after one time, up to and including another. */
+    /** Whether a span may start in {@code (afterNanos, untilNanos]}. */
     boolean overlaps(long afterNanos, long untilNanos) {
         for (int h = 0; h < first.length; h++) {
             if (last[h] > afterNanos && first[h] <= untilNanos) {
@@ -58,7 +62,7 @@ final class Timeline {
         return false;
     }
 
-    /** Whether no edge of an axis separates the spans of a cell of this length. */
+    /** Whether the spans of each cell of this length fall into a single query step. */
     boolean fits(TimeAxis axis, long cellNanos) {
 
         for (int h = 0; h < first.length; h++) {
@@ -79,7 +83,7 @@ final class Timeline {
     }
 
     /**
-     * A time in the same interval as the spans of a cell, on any axis that {@link #fits}.
+     * Returns a time in the same query step as a cell's spans, for any axis that {@link #fits}.
      *
      * @throws IOException if the block has no spans in that hour
      */
@@ -106,7 +110,7 @@ final class Timeline {
         return new Timeline(first, last, in.readLong(), in.readLong());
     }
 
-    /** Collects the times of a block's spans. For one thread. */
+    /** Collects the times of a block's spans. Not thread-safe. */
     static final class Builder {
         private final TreeMap<Long, long[]> hours = new TreeMap<>();
         private long irregularFrom = Long.MAX_VALUE;
@@ -124,7 +128,7 @@ final class Timeline {
                 for (int span = firstSpan[t]; span < firstSpan[t + 1]; span++) {
                     long start = starts[span];
                     if (start <= 0) {
-                        continue; // on no axis
+                        continue; // outside every query's time range
                     }
                     if (hour(start) != hour) {
                         hour = hour(start);

@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.util.Map;
 
 /**
- * Count, sum, minimum and maximum of some durations. The sum is that of the seconds as doubles,
- * with what rounding lost, since that is what a scan adds up. For one thread.
+ * The count, sum, minimum and maximum of durations. The sum is in seconds and uses compensated
+ * summation, so that it equals a scan's. Not thread-safe.
  */
 final class Totals {
 

@@ -32,11 +32,13 @@ import java.util.Optional;
 
 /**
  * Groups and counts the spans of one view of a block. The query engine evaluates the view's
- * conditions and fields, so they mean what they mean in a scan. For one thread.
+ * conditions and fields, so they mean what they mean in a scan. Not thread-safe.
  */
 final class ViewBuilder {
 
-    /** Larger durations are rounded as doubles, possibly into another power of two. */
+    /**
+     * Larger durations lose precision as doubles, which can move them to another histogram bucket.
+     */
     private static final long EXACT_NANOS = 1L << 53;
 
     private final RollupView view;
@@ -44,11 +46,11 @@ final class ViewBuilder {
     private final List<TierBuilder> tiers = new ArrayList<>();
 
     /**
-     * No spans yet.
+     * Creates an empty builder.
      *
-     * @param maxGroups of each tier
-     * @param maxShortCells as for {@link Periods}
-     * @param tierBytes memory for a tier's buffer; its layers and exemplars get multiples of it
+     * @param maxGroups the limit for each tier
+     * @param maxShortCells see {@link Periods}
+     * @param tierBytes the memory for a tier's buffer; its layers and exemplars get multiples of it
      */
     ViewBuilder(
             RollupView view,
@@ -70,7 +72,7 @@ final class ViewBuilder {
                                     : null));
         }
         if (view == RollupView.OPERATIONS) {
-            // Naming all statements would take longer than everything else in this view.
+            // Normalizing every SQL statement would take longer than the rest of this view.
             tiers.get(RollupView.INNER).drop(Dimension.OPERATION);
         }
     }
@@ -91,7 +93,7 @@ final class ViewBuilder {
         return new Pass(table, evaluation).run();
     }
 
-    /** Whether a dimension is no attribute, or one whose values are all strings. */
+    /** Returns false if the dimension is an attribute with a value that is not a string. */
     private static boolean hasOnlyText(TraceTable table, Dimension dimension) {
         if (dimension.expression() instanceof Attribute attribute) {
             AttributeColumn column =
@@ -106,7 +108,7 @@ final class ViewBuilder {
         return true;
     }
 
-    /** The work on one table. */
+    /** One pass over the spans of a table. */
     private final class Pass {
         private final TraceTable table;
         private final TableEvaluation evaluation;
@@ -114,10 +116,13 @@ final class ViewBuilder {
         private final long[] durations;
         private final int[] firstSpan;
 
-        /** The spans that meet the view's one dimension that is no field; none if it has none. */
+        /** The spans that meet the view's condition dimension. A view has at most one. */
         private Bits meeting;
 
-        /** Names single spans, where the engine would name all. Null in other views. */
+        /**
+         * Names operations on demand, whereas the engine would name every span. Null except in the
+         * operations view.
+         */
         private final OperationNamer operations;
 
         private final SpanWeights weights;
@@ -185,7 +190,7 @@ final class ViewBuilder {
         /**
          * Adds spans until the tier is full.
          *
-         * @return the span to go on with, or -1 if one cannot be counted exactly
+         * @return the index of the next span to add, or -1 if a span cannot be counted exactly
          */
         private int fill(TierBuilder tier, Bits spans, int from) throws IOException {
             List<Field> fields = new ArrayList<>();
@@ -201,7 +206,7 @@ final class ViewBuilder {
             HashIndex withOperation = new HashIndex(0);
             boolean byWeight = tier.has(Dimension.WEIGHT) && weights.mayExceedOne();
             HashIndex withWeight = new HashIndex(0);
-            // The group plus one, by the id times two, plus one if the span is in `meeting`.
+            // Caches group + 1 at index 2 * id, or 2 * id + 1 for spans in `meeting`.
             int[] known = new int[64];
             int[] batch = new int[GroupIds.MAX_SPANS];
             int[] numbers = new int[batch.length];
@@ -296,7 +301,9 @@ final class ViewBuilder {
         return tiers;
     }
 
-    /** The pages of those of some sections that are this view's and could be built. */
+    /**
+     * Returns this view's pages for the requested sections, skipping those that cannot be built.
+     */
     Map<RollupSection, byte[]> pages(List<RollupSection> sections, long maxPageBytes)
             throws IOException {
         Map<RollupSection, byte[]> pages = new HashMap<>();

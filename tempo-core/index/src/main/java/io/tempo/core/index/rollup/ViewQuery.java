@@ -31,13 +31,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One function of a query, translated to the groups of a view. Immutable.
+ * One metrics function of a query, translated to the groups of a view. Immutable.
  *
- * @param dimensions those that it reads, as {@link RollupView#bit}s
- * @param conditions the parts of the filter
+ * @param dimensions the dimensions that it reads, as a mask of {@link RollupView#bit}s
+ * @param conditions the conjuncts of the filter
  * @param filter selects rows of {@link Groups#table()}
- * @param by fields of these rows
- * @param precision that it needs of counts; empty if it needs {@link Totals} instead
+ * @param by the fields by which these rows are grouped
+ * @param precision the required duration precision; empty if the function needs {@link Totals}
+ *     instead
  */
 record ViewQuery(
         RollupView view,
@@ -51,7 +52,10 @@ record ViewQuery(
     /** A condition on groups, and the dimensions that it reads. */
     record Condition(FieldExpression expression, int dimensions) {}
 
-    /** Selects the groups that may match if the values of some dimensions are not known. */
+    /**
+     * Returns the filter without its conditions on the {@code unknown} dimensions, so it selects
+     * all groups that may match.
+     */
     QueryPlan filterWithout(int unknown) {
         return plan(conditions, unknown);
     }
@@ -64,7 +68,7 @@ record ViewQuery(
                         .toList());
     }
 
-    /** Empty if no view has all that the function needs. */
+    /** Translates a function for the first view that can answer it; empty if none can. */
     static Optional<ViewQuery> of(Aggregation aggregation) {
         for (RollupView view : RollupView.values()) {
             Optional<ViewQuery> query = new Translation(view).of(aggregation);
@@ -92,7 +96,7 @@ record ViewQuery(
         };
     }
 
-    /** Replaces conditions by the columns of a view's groups, and notes if anything is left. */
+    /** Rewrites a query to use a view's dimensions, and tracks whether they cover all of it. */
     private static final class Translation {
         private final RollupView view;
         private final List<Condition> conditions = new ArrayList<>();
@@ -138,7 +142,7 @@ record ViewQuery(
 
         private void addStages(List<Stage> stages) {
             int next = 0;
-            // ({ a } && { b }) | { b }: the spans b of the traces that have a span a.
+            // ({ a } && { b }) | { b } selects the spans matching b in traces with a match for a.
             if (stages.size() > 1
                     && stages.getFirst() instanceof SpansetOperation both
                     && both.operator() == SpansetOperator.AND
@@ -178,7 +182,10 @@ record ViewQuery(
             }
         }
 
-        /** Only expressions that are a boolean on every span, so that none can fail. */
+        /**
+         * Translates a condition. Accepts only expressions that are boolean for every span, so that
+         * evaluation cannot fail.
+         */
         private FieldExpression condition(FieldExpression expression) {
             return switch (expression) {
                 case Literal literal when literal.value() instanceof Static.BooleanValue -> literal;
@@ -223,7 +230,10 @@ record ViewQuery(
             return field;
         }
 
-        /** The test of a condition whose outcome is stored with the groups. */
+        /**
+         * Returns a test of the dimension that stores this condition's result; empty if the view
+         * has none.
+         */
         private Optional<FieldExpression> stored(Dimension.Type type, FieldExpression condition) {
             Position at = condition.at();
             Literal yes = new Literal(Static.TRUE, at);

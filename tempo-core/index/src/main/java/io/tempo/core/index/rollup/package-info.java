@@ -1,12 +1,12 @@
 /**
- * The rollup part of an index: spans counted by group, time and duration, from which metrics
- * queries get the answer of a scan.
+ * Rollups: the index part with span counts by group, time and duration, which give metrics queries
+ * the same result as a scan.
  *
- * <p>A {@code RollupView} says which spans are grouped by which fields. The counts of each of its
- * tiers are stored in several {@code Layer}s of different resolution, as far as a size budget
- * allows; a query reads the smallest that is fine enough. {@link
- * io.tempo.core.index.rollup.RollupPart} writes rollups, {@link
- * io.tempo.core.index.rollup.RollupQuery} reads them. A day file has the pages of its blocks side
- * by side, so it serves any subset of them.
+ * <p>A {@code RollupView} selects spans, and groups them by its <em>dimensions</em>. Its groups are
+ * divided into <em>tiers</em>, such as root spans. Each tier's counts are stored in several {@code
+ * Layer}s of different resolution, as far as a size budget allows; a query reads the smallest that
+ * is fine enough. {@link io.tempo.core.index.rollup.RollupPart} writes rollups, and {@link
+ * io.tempo.core.index.rollup.RollupQuery} reads them. A day file keeps the pages of its blocks (its
+ * <em>members</em>) separate, so it can answer for any subset of them.
  */
 package io.tempo.core.index.rollup;
