@@ -113,7 +113,7 @@ final class Training {
         cache.delete();
         record();
         if (!Files.exists(cache.file())) {
-            throw failed("the JVM wrote none with the options " + options);
+            throw failed("the JVM wrote no start-up cache with the options " + options);
         }
         cache.seal();
     }

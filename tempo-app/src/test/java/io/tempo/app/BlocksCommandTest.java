@@ -197,7 +197,9 @@ class BlocksCommandTest {
         assertThat(converted.code()).as(converted.err()).isZero();
         assertThat(converted.out()).startsWith("single-tenant/" + NEWER + " is now single-tenant/");
         assertThat(converted.err())
-                .contains("server.port needs no column", "k8s.pod.name needs no column")
+                .contains(
+                        "server.port gets no dedicated column",
+                        "k8s.pod.name gets no dedicated column")
                 .hasLineCount(2);
 
         String there = "--storage.trace.local.path=" + target;

@@ -142,7 +142,7 @@ final class PartitionClaims {
                 return entries;
             }
         } catch (NoSuchObjectException | JsonProcessingException e) {
-            LOG.debug("{} is written anew", key, e);
+            LOG.debug("{} is missing or damaged; recreating it", key, e);
         }
         return Json.MAPPER.createObjectNode();
     }

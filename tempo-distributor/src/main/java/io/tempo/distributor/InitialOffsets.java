@@ -65,8 +65,8 @@ final class InitialOffsets {
                 consumer.commitSync(
                         Maps.transformValues(ends, OffsetAndMetadata::new), BROKER_TIME);
                 log.info(
-                        "the group has no offsets of topic {}; it begins at the end"
-                                + " (initial_offset: latest)",
+                        "the consumer group has no committed offsets for topic {}; starting at its"
+                                + " end (initial_offset: latest)",
                         topic);
             }
             topics.remove(topic);

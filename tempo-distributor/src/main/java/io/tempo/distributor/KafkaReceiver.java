@@ -421,7 +421,7 @@ final class KafkaReceiver implements AutoCloseable {
             } catch (TimeoutException e) {
                 if (warn) {
                     log.warn(
-                            "{}: no answer from the brokers at {}, will retry: {}",
+                            "{}: no response from the brokers at {}, will retry: {}",
                             key,
                             settings.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG),
                             environment.clients().explainTimeout(settings));

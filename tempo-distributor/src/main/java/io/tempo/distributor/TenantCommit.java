@@ -167,7 +167,7 @@ record TenantCommit(long next, SortedMap<Integer, Waiting> waiting) {
             return at(committed.offset());
         }
         if (commit.offset() != committed.offset()) {
-            throw new IllegalArgumentException("it is of offset " + commit.offset());
+            throw new IllegalArgumentException("the metadata belongs to offset " + commit.offset());
         }
         for (Waiting some : commit.waiting.values()) {
             if (some.first > commit.next) {
@@ -202,7 +202,7 @@ record TenantCommit(long next, SortedMap<Integer, Waiting> waiting) {
             }
             return new TenantCommit(next, waiting);
         } catch (IOException e) {
-            throw new IllegalArgumentException("it ends within a number", e);
+            throw new IllegalArgumentException("the metadata is truncated", e);
         }
     }
 

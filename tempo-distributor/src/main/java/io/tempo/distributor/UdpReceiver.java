@@ -132,7 +132,9 @@ final class UdpReceiver implements AutoCloseable {
         }
         // A throttled queue must leave memory for the other receivers.
         if (!budget.tryAcquireShare(length, queuedBytes.get(), 1)) {
-            inlet.refused("the memory for request bodies is used up");
+            inlet.refused(
+                    "the memory for request bodies is used up; raise the heap (-Xmx) if this"
+                            + " happens often");
             return;
         }
         queuedBytes.addAndGet(length);
@@ -153,7 +155,7 @@ final class UdpReceiver implements AutoCloseable {
         } catch (RequestException counted) {
             // Already counted and logged; there is no way to answer.
         } catch (RuntimeException e) {
-            log.error("storing a datagram failed", e);
+            log.error("storing the spans of a UDP datagram failed", e);
         } finally {
             release(message.length);
         }

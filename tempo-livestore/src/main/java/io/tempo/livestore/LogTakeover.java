@@ -244,7 +244,10 @@ final class LogTakeover {
         if (!abandoned) {
             throw new IOException(what + ": " + FileFailure.describe(failure), failure);
         }
-        LOG.warn("giving up {}: {}", what, FileFailure.describe(failure));
+        LOG.warn(
+                "skipping {} in the takeover of a replica's log; its spans are lost: {}",
+                what,
+                FileFailure.describe(failure));
         lost.add(what);
     }
 

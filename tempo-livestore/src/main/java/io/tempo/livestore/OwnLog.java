@@ -109,7 +109,11 @@ final class OwnLog implements SegmentLog {
             sync();
             requestFiles.write(tenant, blockId, requests);
         } catch (IOException e) {
-            LOG.warn("Not listing the requests of block {}: {}", blockId, FileFailure.describe(e));
+            LOG.warn(
+                    "Cannot record the requests of block {}; a retry after a restart may count"
+                            + " twice: {}",
+                    blockId,
+                    FileFailure.describe(e));
         }
     }
 

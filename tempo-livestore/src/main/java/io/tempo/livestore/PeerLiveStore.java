@@ -276,7 +276,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
         // A takeover may be rebuilding these segments without this instance knowing.
         List<String> doubts =
                 now.log.flatMap(BucketLog::stallReason).isPresent()
-                        ? List.of("an instance cannot write its log, and may have been taken over")
+                        ? List.of("a replica cannot write its log, and may have been taken over")
                         : List.of();
         Predicate<UUID> leftOut = stored.or(removed(now.store, tenant)::contains);
         return new Opened(now.store.open(tenant, leftOut, doubts), Duration.ZERO);
@@ -413,7 +413,11 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
                 }
             } catch (IOException e) {
                 // The scheduler deletes blocks without a meta, and a restart the downloads.
-                LOG.warn("cannot clean up after log {}: {}", incarnation, e.getMessage());
+                LOG.warn(
+                        "cannot delete the temporary files from the takeover of log {}; they are"
+                                + " cleaned up later: {}",
+                        incarnation,
+                        e.getMessage());
             }
         }
     }

@@ -147,7 +147,10 @@ final class RequestFiles {
                     read(tenant, Files.readAllBytes(path), listener);
                 }
             } catch (IllegalArgumentException | BufferUnderflowException e) {
-                LOG.warn("Ignoring {}, which is not an intact list of requests", path);
+                LOG.warn(
+                        "Ignoring the damaged request list {}; retries of its requests may count"
+                                + " twice",
+                        path);
             }
         }
     }

@@ -290,7 +290,8 @@ public final class MetricsGenerator implements AutoCloseable {
                             tenants.remove(tenant, generator);
                         }
                     } catch (RuntimeException e) {
-                        log.error("Collection of the series of tenant {} failed", tenant, e);
+                        log.error(
+                                "Collecting the generated metrics of tenant {} failed", tenant, e);
                         meters.counter(
                                         "tempo_metrics_generator_registry_collections_failed_total",
                                         "tenant",

@@ -101,8 +101,8 @@ public final class SpanTap implements SpanSink, AutoCloseable {
         generator.leaveOut(tenant, batch.spanCount());
         warnings.warn(
                 "behind",
-                "The metrics-generator cannot keep up, so spans of tenant {} are missing from"
-                        + " the metrics; /status/generator has the count",
+                "The metrics-generator cannot keep up, so spans of tenant {} are missing from the"
+                        + " metrics; /status/generator has the count. Give the process more CPU",
                 tenant);
     }
 

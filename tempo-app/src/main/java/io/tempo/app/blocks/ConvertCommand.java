@@ -160,7 +160,7 @@ final class ConvertCommand extends StorageCommand {
         DedicatedColumns.forVersion(version, columns).forEach(lost::remove);
         for (DedicatedColumn column : lost) {
             warn(
-                    "%s needs no column of its own in %s, or cannot have one"
+                    "%s gets no dedicated column: %s already has a column for it, or does not support one"
                             .formatted(column.name(), version));
         }
         DedicatedColumns.warnings(version, columns).forEach(this::warn);

@@ -70,7 +70,7 @@ final class SpanUpload implements TraceFile.Output {
         } catch (CommandFailedException e) {
             throw new ServerFailure(e.getMessage(), e);
         } catch (IOException e) {
-            throw new ServerFailure("the answer is not OTLP: check --endpoint", e);
+            throw new ServerFailure("the response is not OTLP: check --endpoint", e);
         }
         stored += pending - result.getRejectedSpans();
         refuse(result.getRejectedSpans(), result.getErrorMessage());

@@ -79,7 +79,7 @@ public final class PeerSpans implements RecentSpans {
             return Optional.of("the log in " + Peer.FOLDER + "log/ has not been trimmed yet");
         }
         if (!peer.areAllRunning()) {
-            return Optional.of("an instance is missing; see /status/peers");
+            return Optional.of("a replica is missing; see /status/peers");
         }
         store.purgeLeftovers();
         return Optional.empty();

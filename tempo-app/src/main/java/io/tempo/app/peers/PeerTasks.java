@@ -27,7 +27,7 @@ public final class PeerTasks implements AutoCloseable {
         this.heartbeats =
                 new PeriodicTask(
                         "peers-heartbeat",
-                        "the heartbeat of this instance failed, will retry",
+                        "writing this replica's heartbeat to object storage failed, will retry",
                         metrics,
                         () -> heartbeat(peer, client));
         this.maintenance =
@@ -39,7 +39,7 @@ public final class PeerTasks implements AutoCloseable {
         this.takeovers =
                 new PeriodicTask(
                         "peers-takeover",
-                        "deleting the logs of former instances failed, will retry",
+                        "deleting the logs of former replicas failed, will retry",
                         metrics,
                         peer::takeOverMissing);
     }

@@ -43,7 +43,7 @@ public final class SecondWriterCheck implements AutoCloseable {
         task =
                 new PeriodicTask(
                         "second-writer-check",
-                        "cannot check for a second writer",
+                        "cannot check whether another process writes to this store",
                         metrics,
                         () -> check(store, self, hasLease.getAsBoolean()));
         task.start(INTERVAL);

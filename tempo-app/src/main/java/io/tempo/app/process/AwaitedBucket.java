@@ -66,7 +66,9 @@ final class AwaitedBucket implements ObjectStore {
             if (!Files.isRegularFile(note) || !Files.readString(note).equals(config.root())) {
                 throw e;
             }
-            LOG.warn("starting without the bucket; spans stay on the disk: {}", e.getMessage());
+            LOG.warn(
+                    "starting without the bucket; spans stay on the disk until it is reachable: {}",
+                    e.getMessage());
             AwaitedBucket awaited = new AwaitedBucket(config, metrics, e.getMessage());
             awaited.opener.start(RETRY);
             return awaited;
@@ -75,7 +77,10 @@ final class AwaitedBucket implements ObjectStore {
             DurableFiles.createDirectories(note.getParent());
             Files.writeString(note, config.root());
         } catch (IOException e) {
-            LOG.warn("the next start will need the bucket: {}", FileFailure.describe(e));
+            LOG.warn(
+                    "cannot record the bucket's name on the local disk, so the next start will fail"
+                            + " if the bucket is unreachable: {}",
+                    FileFailure.describe(e));
         }
         return store;
     }

@@ -110,8 +110,8 @@ final class OverridesPart {
         boolean hasTraces = where.root().equals(traces);
         if (!hasTraces && where.root().startsWith(traces)) {
             LOG.warn(
-                    "{} is inside the store of the traces, where its folder is taken for a tenant"
-                            + " without blocks; keep empty_tenant_deletion_enabled off, or move it",
+                    "{} is inside the trace storage, where its folder looks like an empty tenant;"
+                            + " keep empty_tenant_deletion_enabled off, or move it",
                     where.key());
         }
         StoredOverrides stored =

@@ -187,7 +187,8 @@ final class BlockJobCodec {
     static BlockJob decode(NextJobResponse job) throws IOException {
         if (!job.hasRewrite()) {
             throw new IOException(
-                    "expected the blocks of a job, found none: is the scheduler Tempo's own?");
+                    "the job lists no blocks; check that backend_worker.backend_scheduler_addr"
+                            + " names this project's scheduler, not Tempo's own");
         }
         String place = "a block of job " + job.getJobId();
         List<BlockMeta> inputs = metas(job.getRewrite().getInputsList(), place);

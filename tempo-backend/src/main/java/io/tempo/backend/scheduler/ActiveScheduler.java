@@ -359,7 +359,11 @@ final class ActiveScheduler {
                 case BlockJobResult.Oversized(List<UUID> inputs, String reason) ->
                         keepApart(job, inputs, reason);
                 case BlockJobResult.Failed(String reason) -> fail(job, job.inputs(), reason);
-                case BlockJobResult.Indexed _ -> fail(job, List.of(), "it is no index job");
+                case BlockJobResult.Indexed _ ->
+                        fail(
+                                job,
+                                List.of(),
+                                "the worker returned an index for a job that is not an index job");
                 case BlockJobResult.Returned _ -> giveBack(job);
             }
         }

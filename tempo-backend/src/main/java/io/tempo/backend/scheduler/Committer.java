@@ -62,7 +62,7 @@ final class Committer {
             if (isOutputMissing(commit)) {
                 stateStore.change(state -> state.without(commit));
                 LOG.warn(
-                        "giving up job {}: its new block {} is missing",
+                        "abandoning job {}: its new block {} is missing from object storage",
                         job,
                         commit.job().output());
                 return false;

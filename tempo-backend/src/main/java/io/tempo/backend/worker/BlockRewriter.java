@@ -152,7 +152,8 @@ public final class BlockRewriter {
                 case BlockJob.Search(TraceChoice traces, List<BlockMeta> others) ->
                         search(job, inputs, filter(job, traces, others));
                 case BlockJob.IndexBlocks _, BlockJob.IndexDay _ ->
-                        throw new IllegalArgumentException("an index job rewrites no block");
+                        throw new IllegalArgumentException(
+                                "expected a job that rewrites blocks, got an index job");
             };
         } catch (DamagedInputException e) {
             return failure(e, new BlockJobResult.Damaged(e.block(), FileFailure.describe(e)));

@@ -111,7 +111,8 @@ final class WholeTraceFilter implements DropFilter {
             if (!found.failures().isEmpty()) {
                 Exception first = found.failures().getFirst();
                 throw new IOException(
-                        "looking for other parts of its traces failed: " + first.getMessage(),
+                        "looking for the fragments of its split traces failed: "
+                                + first.getMessage(),
                         first);
             }
             for (int i = 0; i < compared.size(); i++) {
@@ -170,7 +171,8 @@ final class WholeTraceFilter implements DropFilter {
             if (verdict.isEmpty()) {
                 LOG.warn(
                         "keeping trace {} as long as its blocks: a retention rule needs all its"
-                                + " spans, which take more than {} MiB",
+                            + " spans, which take more than {} MiB. Raise the backend-worker's heap"
+                            + " (-Xmx)",
                         trace.toHex(),
                         maxTraceBytes >> 20);
             } else if (verdict.get()) {

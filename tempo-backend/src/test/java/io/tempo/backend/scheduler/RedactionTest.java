@@ -185,7 +185,7 @@ class RedactionTest {
         run(server);
 
         assertThat(now(server, odd).state()).isEqualTo(State.FAILED);
-        assertThat(now(server, odd).problem()).contains("does not understand", "query");
+        assertThat(now(server, odd).problem()).contains("cannot parse the redaction", "query");
         assertThat(now(server, other).state()).isEqualTo(State.DELETING);
         assertThat(simulation.spans()).containsExactly(1L);
     }

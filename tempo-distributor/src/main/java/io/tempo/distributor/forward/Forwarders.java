@@ -143,7 +143,8 @@ public final class Forwarders implements SpanSink, AutoCloseable {
             if (!targets.containsKey(name)) {
                 warnings.warn(
                         key,
-                        "tenant {} uses forwarder {}, which distributor.forwarders does not define",
+                        "tenant {} uses forwarder {}, which distributor.forwarders does not define;"
+                                + " define it, or remove it from the tenant's overrides",
                         tenant,
                         name);
                 continue;

@@ -121,7 +121,7 @@ final class OtlpExporter {
         try {
             partial = ExportTraceServiceResponse.parseFrom(answer).getPartialSuccess();
         } catch (InvalidProtocolBufferException e) {
-            return ForwardResult.failure(address + " answered something that is not OTLP");
+            return ForwardResult.failure(address + " sent a response that is not OTLP");
         }
         return partial.getRejectedSpans() <= 0
                 ? ForwardResult.COMPLETE

@@ -82,7 +82,7 @@ final class OttlParser {
         // Each open parenthesis needs another token, and refusing early keeps the stack shallow.
         open += "(".equals(token) ? 1 : ")".equals(token) ? -1 : 0;
         if (++count + open > MAX_TOKENS) {
-            throw new IllegalArgumentException("more than " + MAX_TOKENS + " words and signs");
+            throw new IllegalArgumentException("more than " + MAX_TOKENS + " tokens");
         }
         token = tokens.find() ? tokens.group(1) : "";
     }

@@ -290,7 +290,8 @@ public final class BucketLog {
         try {
             if (isStalled()
                     || System.nanoTime() - stallEndedNanos < RECOVERY * pacing.stall().toNanos()) {
-                throw new IOException("the log is stalled, or has just recovered");
+                throw new IOException(
+                        "writes to the log in the bucket are stalled, or have only just resumed");
             }
             syncUpTo(openNumber() + 1);
         } finally {

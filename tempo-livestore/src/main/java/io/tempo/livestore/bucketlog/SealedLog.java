@@ -185,7 +185,8 @@ public final class SealedLog {
         for (long number = floor; number < seal; number++) {
             Path file = directory.resolve(Long.toString(number));
             if (!abandoned && !Files.exists(file) && exists(key(number))) {
-                throw new IOException("the listing of its log lacked " + key(number));
+                throw new IOException(
+                        "the bucket's listing of the log is incomplete: it omits " + key(number));
             }
             Optional<LogObject> object = decode(file);
             if (object.isEmpty()) {

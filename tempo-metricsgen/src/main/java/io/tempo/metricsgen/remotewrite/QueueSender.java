@@ -88,8 +88,9 @@ final class QueueSender {
             receiver.warnings()
                     .warn(
                             reason,
-                            "{} is too far behind: the oldest {} samples of tenant {} are lost, as"
-                                + " metrics_generator.storage.remote_write_queue_bytes is used up",
+                            "remote write to {} is too far behind: the oldest {} samples of tenant"
+                                    + " {} are lost. Check the receiver, or raise"
+                                    + " metrics_generator.storage.remote_write_queue_bytes",
                             receiver.url(),
                             counts.all(),
                             tenant);
@@ -110,7 +111,8 @@ final class QueueSender {
             receiver.warnings()
                     .warn(
                             "queue_failed",
-                            "{} samples of tenant {} for {} are lost: {}",
+                            "cannot queue {} samples of tenant {} for remote write to {}, so they"
+                                    + " are lost: {}",
                             counts.all(),
                             tenant,
                             receiver.url(),
@@ -218,7 +220,7 @@ final class QueueSender {
         receiver.warnings()
                 .warn(
                         "refused",
-                        "{} refuses {} samples of tenant {}, which are lost: {}",
+                        "remote write to {} rejected {} samples of tenant {}, which are lost: {}",
                         receiver.url(),
                         request.counts().all(),
                         tenant,
@@ -230,7 +232,8 @@ final class QueueSender {
             receiver.warnings()
                     .warn(
                             "unavailable",
-                            "{} does not take samples of tenant {}, which wait: {}",
+                            "remote write to {} failed for tenant {}; its samples stay queued, will"
+                                    + " retry: {}",
                             receiver.url(),
                             tenant,
                             unavailable.reason());

@@ -212,14 +212,14 @@ final class WriteEndpoint implements AutoCloseable {
             return understood
                     ? new WriteOutcome.Accepted()
                     : new WriteOutcome.Refused(
-                            "it does not know remote write 2.0; set protobuf_message to"
-                                    + " prometheus.WriteRequest");
+                            "the receiver does not support remote write 2.0; set protobuf_message"
+                                    + " to prometheus.WriteRequest");
         }
         String location = response.headers().get(HttpHeaderNames.LOCATION, "");
         String text =
                 oneLine(
                         status.isRedirection()
-                                ? "it leads to " + location
+                                ? "redirected to " + location
                                 : response.contentUtf8());
         String code = status.codeAsText();
         String reason =

@@ -455,7 +455,7 @@ class RemoteWriteTest {
                         "the status has the reason",
                         () -> opened.getFirst().status(TENANT).getFirst().problem(),
                         text -> !text.isEmpty());
-        assertThat(problem).isEqualTo("302 it leads to /page");
+        assertThat(problem).isEqualTo("302 redirected to /page");
     }
 
     @Test

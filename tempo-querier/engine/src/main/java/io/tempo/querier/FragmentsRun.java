@@ -156,7 +156,7 @@ final class FragmentsRun {
             return all;
         }
         unreadable.add(
-                "only %d ids of recent traces fit in a message between components; the other traces were judged part by part"
+                "only %d ids of recent traces fit in a message between components; the fragments of the other traces were evaluated separately"
                         .formatted(fitting));
         return all.slice(0, fitting);
     }

@@ -39,7 +39,8 @@ final class TenantIndexing {
      * The failure reason when, during an upgrade, an older worker reports an outdated index as
      * done.
      */
-    private static final String OLD_WORKER = "the backend-worker has an earlier version";
+    private static final String OLD_WORKER =
+            "the backend-worker has an earlier version; upgrade it";
 
     private final TenantId tenant;
     private final IndexScheduler.Parts parts;

@@ -60,7 +60,7 @@ final class EarlierBlocks {
         }
         boolean isTruncated = !ids.remove(END);
         if (ids.removeIf(ID.asMatchPredicate().negate()) || isTruncated) {
-            LOG.warn("{} is damaged, and is completed from the block list", key);
+            LOG.warn("redaction file {} is damaged; repairing it from the block list", key);
         } else {
             stored = ids.size();
         }

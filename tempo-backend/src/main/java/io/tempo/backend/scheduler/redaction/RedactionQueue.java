@@ -162,7 +162,10 @@ public final class RedactionQueue implements OpenRedactions {
         try {
             traces.checkQuery();
         } catch (IllegalArgumentException e) {
-            fail(redaction, "this version does not understand it: " + FileFailure.describe(e));
+            fail(
+                    redaction,
+                    "this backend-scheduler cannot parse the redaction: "
+                            + FileFailure.describe(e));
             return;
         }
         if (redaction.traces() != null) { // submitted by a version that kept them in the state

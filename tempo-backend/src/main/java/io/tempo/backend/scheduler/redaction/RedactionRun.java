@@ -341,7 +341,7 @@ public final class RedactionRun {
         Duration wait = context.settings().listPropagation();
         if (!immediate && redaction.found() > 0 && !context.clocks().hasPassed(wait, roundBegan)) {
             return Optional.of(
-                    "other processes learn of the new blocks within %s, four storage.trace.blocklist_poll"
+                    "other processes learn of the new blocks within %s (4 times storage.trace.blocklist_poll)"
                             .formatted(GoDuration.format(wait)));
         }
         Optional<String> obstacle =

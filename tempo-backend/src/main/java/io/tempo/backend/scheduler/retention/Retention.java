@@ -139,7 +139,8 @@ public final class Retention {
                 unreadable.add(tenant);
                 context.metrics().retentionErrors.increment();
                 LOG.warn(
-                        "cannot read the sizes of the blocks of tenant {}: {}",
+                        "cannot read the block sizes of tenant {}, so its retention is skipped;"
+                                + " will retry: {}",
                         tenant,
                         FileFailure.describe(e));
             }

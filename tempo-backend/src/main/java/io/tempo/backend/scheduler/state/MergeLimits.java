@@ -42,11 +42,15 @@ public record MergeLimits(
 
     public MergeLimits {
         if (window.toSeconds() < 1) {
-            throw new IllegalArgumentException("a window must be at least a second: " + window);
+            throw new IllegalArgumentException(
+                    "the compaction window must be at least a second: " + window);
         }
         if (minInputs < 2 || maxInputs < minInputs) {
             throw new IllegalArgumentException(
-                    "inputs of a merge: 2 <= " + minInputs + " <= " + maxInputs);
+                    "invalid limits for the input blocks of a compaction: expected 2 <= "
+                            + minInputs
+                            + " <= "
+                            + maxInputs);
         }
     }
 

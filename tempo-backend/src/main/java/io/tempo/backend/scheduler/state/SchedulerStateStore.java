@@ -242,7 +242,10 @@ public final class SchedulerStateStore {
         try {
             flush();
         } catch (IOException e) {
-            LOG.warn("the next backend-scheduler may repeat the last jobs: {}", e.getMessage());
+            LOG.warn(
+                    "cannot save the scheduler's state at shutdown, so the next backend-scheduler"
+                            + " may repeat the last jobs: {}",
+                    e.getMessage());
         }
         lease.close();
     }

@@ -207,7 +207,7 @@ public final class IndexCatalog implements Cacheable {
     static IndexCatalog decode(String tenant, byte[] bytes) throws IOException {
         PageInput in = PageInput.checked(bytes);
         if (in.readInt() != MAGIC) {
-            throw new IOException("the catalog does not begin with TIC1");
+            throw new IOException("the index catalog is damaged: it does not begin with TIC1");
         }
         List<IndexEntry> entries = new ArrayList<>();
         for (int count = in.readCount(); count > 0; count--) {

@@ -342,7 +342,7 @@ public final class IndexStore {
         try {
             IndexFile file = open(key, objects.open(key), IndexFile.TAIL_BYTES);
             if (file.members().size() != 1 || file.memberOf(meta) < 0) {
-                throw new DamagedIndexException(key, "it was made from other data");
+                throw new DamagedIndexException(key, "it does not match its block");
             }
             if (IndexParts.areOutdatedIn(file)) {
                 objects.purge(key);
@@ -386,7 +386,7 @@ public final class IndexStore {
             try {
                 tenants.add(new TenantId(folder));
             } catch (IllegalArgumentException notATenant) {
-                log.debug("{}{} is no tenant's folder", FOLDER, folder);
+                log.debug("skipping {}{}: not a valid tenant name", FOLDER, folder);
             }
         }
         return tenants;
@@ -461,7 +461,10 @@ public final class IndexStore {
         } catch (IndexVersionException e) {
             return new IndexEntry(index.key(), index.size(), index.blocks(), e.isEarlier());
         } catch (IOException e) {
-            log.debug("{} is checked at the next survey: {}", index.key(), e.getMessage());
+            log.debug(
+                    "cannot check index {}, will retry at the next catalog refresh: {}",
+                    index.key(),
+                    e.getMessage());
             return index;
         }
     }

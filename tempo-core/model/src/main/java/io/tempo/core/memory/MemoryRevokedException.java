@@ -6,6 +6,6 @@ public final class MemoryRevokedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     MemoryRevokedException() {
-        super("another job needs the memory of this one");
+        super("the job was stopped to free memory for another job");
     }
 }

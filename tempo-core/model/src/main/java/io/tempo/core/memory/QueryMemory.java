@@ -421,7 +421,8 @@ public final class QueryMemory {
         waiting.stream().filter(r -> r.job.query.equals(query)).forEach(r -> r.decided.countDown());
         warnings.warn(
                 "ended",
-                "Memory is short, ending a query of tenant {} that holds {} MiB",
+                "Memory is short: cancelling a query of tenant {} that holds {} MiB. Raise -Xmx if"
+                        + " this happens often",
                 query.tenant,
                 query.bytes() >> 20);
     }

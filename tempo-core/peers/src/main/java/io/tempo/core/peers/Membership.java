@@ -174,7 +174,11 @@ final class Membership {
         }
         Seen after = new Seen(now, before.silence.plus(observed), 0);
         if (isMissing(after) && !isMissing(before) && !member.equals(self)) {
-            LOG.warn("{} is missing: no heartbeat for {} s", member, after.silence.toSeconds());
+            LOG.warn(
+                    "{} is missing: no heartbeat for {} s; check that replica and its access to"
+                            + " object storage",
+                    member,
+                    after.silence.toSeconds());
             if (member.log() == PeersConfig.Log.LOCAL) {
                 // No takeover will name the blocks that it has flushed lately.
                 pollWanted = reads;
@@ -244,7 +248,11 @@ final class Membership {
             }
             return handover.isPresent();
         } catch (IOException e) {
-            LOG.warn("cannot add the blocks of {}, will list all: {}", member, e.getMessage());
+            LOG.warn(
+                    "cannot add the new blocks of replica {} to the block list, will list the"
+                            + " bucket instead: {}",
+                    member,
+                    e.getMessage());
             return false;
         }
     }

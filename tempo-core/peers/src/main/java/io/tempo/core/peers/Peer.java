@@ -275,8 +275,8 @@ public final class Peer {
 
     private void reincarnate() throws IOException {
         LOG.warn(
-                "another instance has taken over the log of this one, which had missed its"
-                        + " heartbeats or did not answer at {}; joining again with a new log",
+                "another replica has taken over this replica's log, because it missed its"
+                        + " heartbeats or did not respond at {}; rejoining with a new log",
                 self.address());
         afterStoring(
                 () -> {

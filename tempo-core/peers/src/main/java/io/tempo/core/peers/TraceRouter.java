@@ -170,7 +170,8 @@ public final class TraceRouter implements SpanSink {
                                 spans.arrayOffset() + spans.position(),
                                 spans.remaining()));
             } catch (OtlpException e) {
-                throw new IllegalStateException("a part of a valid request is invalid", e);
+                throw new IllegalStateException(
+                        "splitting a valid request between replicas produced invalid OTLP", e);
             }
         }
 

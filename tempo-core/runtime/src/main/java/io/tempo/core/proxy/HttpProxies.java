@@ -69,7 +69,7 @@ public final class HttpProxies extends ProxySelector {
                     proxy.get(),
                     proxy.get().protocol());
         } catch (IOException e) {
-            LOG.warn("ignoring {}", e.getMessage());
+            LOG.warn("ignoring the proxy setting {}", e.getMessage());
         }
         return Optional.empty();
     }

@@ -125,7 +125,8 @@ public final class Gate implements DecoratingHttpServiceFunction {
     }
 
     static Gate of(ServiceRequestContext ctx) {
-        return Objects.requireNonNull(ctx.attr(KEY), "the server has no gate");
+        return Objects.requireNonNull(
+                ctx.attr(KEY), "the server was built without access control (Gate)");
     }
 
     @Override

@@ -51,7 +51,8 @@ public final class Requester {
 
     /** The admission of a request to a route that has declared its {@link Access}. */
     public static Requester of(ServiceRequestContext ctx) {
-        return Objects.requireNonNull(ctx.attr(KEY), "the route has declared no access");
+        return Objects.requireNonNull(
+                ctx.attr(KEY), "the route does not declare its required Access");
     }
 
     void attachTo(ServiceRequestContext ctx) {

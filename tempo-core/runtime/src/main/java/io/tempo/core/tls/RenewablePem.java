@@ -58,7 +58,8 @@ final class RenewablePem<T> {
         } catch (IOException e) {
             WARNINGS.warn(
                     files.getFirst().name(),
-                    "reloading failed, so the previous certificates stay in use: {}",
+                    "reloading TLS certificates failed, so the previous certificates stay in use:"
+                            + " {}",
                     e.getMessage());
         }
         return value;

@@ -134,7 +134,8 @@ public final class SpooledSource implements BlockSource, Closeable {
             close();
             WARNINGS.warn(
                     folder,
-                    "Cannot use a temporary file in {}, so compaction and indexing are slow: {}",
+                    "Cannot use a temporary file in {}, so compaction and indexing are slow; free"
+                            + " space there, or set -Djava.io.tmpdir: {}",
                     folder,
                     FileFailure.describe(e));
         }

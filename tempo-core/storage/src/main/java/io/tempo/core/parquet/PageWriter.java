@@ -175,7 +175,7 @@ final class PageWriter implements AutoCloseable {
         }
         if (end > data.valueCount()) {
             throw new IllegalArgumentException(
-                    "column %s has %d values, its levels make it more"
+                    "column %s has %d values, fewer than its definition levels require"
                             .formatted(leaf.path(), data.valueCount()));
         }
         plain.clear();

@@ -149,7 +149,7 @@ public final class CountCells {
             long count = in.readUInt64();
             if (cell < 0 || cell >> BIN_BITS >= steps || count < 1 || count > MAX_COUNT) {
                 throw new IOException(
-                        "a count table has %d in step %d of %d"
+                        "a count table has an invalid entry: %d in step %d of %d"
                                 .formatted(count, cell >> BIN_BITS, steps));
             }
             entries[size++] = cell << COUNT_BITS | count;

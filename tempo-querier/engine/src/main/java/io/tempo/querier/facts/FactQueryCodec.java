@@ -91,7 +91,8 @@ public final class FactQueryCodec {
                             keys(message.getFindSpanIds().getTracesList()),
                             keys(message.getFindSpanIds().getSpansList()));
             case QUERY_NOT_SET ->
-                    throw new IOException("the query on rows is unknown to this version");
+                    throw new IOException(
+                            "unsupported diagnosis query; upgrade this querier or live-store");
         };
     }
 
@@ -249,7 +250,10 @@ public final class FactQueryCodec {
     private static ListMatchingTraces query(RowsMessages.ListMatchingTracesQuery message)
             throws IOException {
         if (message.getTest() == RowsMessages.ListMatchingTracesQuery.Test.UNRECOGNIZED) {
-            throw new IOException("test " + message.getTestValue() + " is unknown to this version");
+            throw new IOException(
+                    "unsupported trace condition "
+                            + message.getTestValue()
+                            + "; upgrade this querier or live-store");
         }
         return new ListMatchingTraces(
                 selectedTraces(message.getSelection()),

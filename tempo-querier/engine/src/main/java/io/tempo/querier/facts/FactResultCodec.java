@@ -116,7 +116,9 @@ public final class FactResultCodec {
             }
             case LIST_MATCHING_TRACES -> list = table(message.getListMatchingTraces().getTraces());
             case FIND_SPAN_IDS -> list = table(message.getFindSpanIds().getSpans());
-            case RESULT_NOT_SET -> throw new IOException("the result is unknown to this version");
+            case RESULT_NOT_SET ->
+                    throw new IOException(
+                            "unsupported result of a diagnosis job; upgrade this process");
         }
         return new FactResult(counts, errors, calls, strata, routes, fragments, spans, list);
     }

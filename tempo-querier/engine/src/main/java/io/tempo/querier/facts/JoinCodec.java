@@ -93,7 +93,8 @@ public final class JoinCodec {
             }
             case COUNT_CALLS ->
                     new CountCalls(FactQueryCodec.query(message.getCountCalls().getOfSources()));
-            case QUERY_NOT_SET -> throw new IOException("the join is unknown to this version");
+            case QUERY_NOT_SET ->
+                    throw new IOException("unsupported join query; upgrade this querier");
         };
     }
 
@@ -114,7 +115,8 @@ public final class JoinCodec {
                             FactQueryCodec.spec(message.getSampled().getPlan()),
                             message.getSampled().getHaveRandomIds());
             case WANTED_NOT_SET ->
-                    throw new IOException("the wanted traces are unknown to this version");
+                    throw new IOException(
+                            "unsupported trace selection in a join query; upgrade this querier");
         };
     }
 
@@ -184,7 +186,8 @@ public final class JoinCodec {
                     new CountCalls.Result(
                             FactResultCodec.counts(message.getCountCalls().getSpans()),
                             CallCounts.of(message.getCountCalls().getCalls()));
-            case RESULT_NOT_SET -> throw new IOException("the result is unknown to this version");
+            case RESULT_NOT_SET ->
+                    throw new IOException("unsupported join result; upgrade this query-frontend");
         };
     }
 

@@ -100,7 +100,7 @@ final class IndexReads implements AutoCloseable {
                         } catch (IOException | RuntimeException e) {
                             WARNINGS.warn(
                                     e.getClass(),
-                                    "reading an index failed, will scan: {}",
+                                    "reading an index failed, will scan its blocks: {}",
                                     e.toString());
                         } finally {
                             left.countDown();
@@ -132,7 +132,8 @@ final class IndexReads implements AutoCloseable {
             } else if (System.nanoTime() - since > PATIENCE.toNanos()) {
                 WARNINGS.warn(
                         PATIENCE,
-                        "reading indexes takes over {} s, will scan",
+                        "reading indexes takes over {} s, will scan the blocks instead; check the"
+                                + " latency of object storage",
                         PATIENCE.toSeconds());
                 return;
             }

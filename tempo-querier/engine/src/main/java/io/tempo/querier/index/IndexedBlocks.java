@@ -65,7 +65,8 @@ record IndexedBlocks(
                 () -> {
                     IndexFile file = indexes.open(entry);
                     if (!file.members().equals(expected)) {
-                        throw new IOException(entry.key() + " was made from other data");
+                        throw new IOException(
+                                entry.key() + " no longer covers the expected blocks");
                     }
                     return file;
                 };

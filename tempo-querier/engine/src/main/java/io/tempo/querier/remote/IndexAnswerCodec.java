@@ -84,7 +84,8 @@ final class IndexAnswerCodec {
         if (!(job.task() instanceof IndexTask.Select task)
                 || message.getRepeatsCount() != message.getChoicesCount()
                 || count != blocksOf(job)) {
-            throw new IllegalArgumentException("a selection does not fit the blocks of its job");
+            throw new IllegalArgumentException(
+                    "the result of an index job does not match the job's blocks");
         }
         List<BlockChoice> choices = new ArrayList<>();
         for (int run = 0; run < message.getChoicesCount(); run++) {
@@ -151,7 +152,8 @@ final class IndexAnswerCodec {
     static Answer.Sums decode(SumsAnswer message, Job job) {
         BitSet blocks = BitSet.valueOf(message.getBlocks().asReadOnlyByteBuffer());
         if (!(job.task() instanceof IndexTask.Sum task) || blocks.length() > blocksOf(job)) {
-            throw new IllegalArgumentException("the sums do not fit the blocks of their job");
+            throw new IllegalArgumentException(
+                    "the summed counts of an index job do not match the job's blocks");
         }
         SummedFacts<?> section = task.query().section();
         List<Cacheable> terms = new ArrayList<>();
@@ -160,7 +162,8 @@ final class IndexAnswerCodec {
                 terms.add(section.decode(term.toByteArray()));
             }
         } catch (IOException e) {
-            throw new IllegalArgumentException("the sums cannot be read: " + e.getMessage(), e);
+            throw new IllegalArgumentException(
+                    "the summed counts of an index job cannot be decoded: " + e.getMessage(), e);
         }
         return new Answer.Sums(section, terms, blocks);
     }

@@ -127,7 +127,9 @@ final class IndexJobCodec {
             case ROUTES -> new IndexTask.Sum(decode(message.getRoutes()), files, wanted);
             case TIMES -> new IndexTask.Sum(new SumsQuery.Times(), files, wanted);
             case ERRORS -> new IndexTask.Sum(new SumsQuery.Errors(), files, wanted);
-            case QUERY_NOT_SET -> throw new IllegalArgumentException("its index query is unknown");
+            case QUERY_NOT_SET ->
+                    throw new IllegalArgumentException(
+                            "unsupported index query; upgrade this querier");
         };
     }
 

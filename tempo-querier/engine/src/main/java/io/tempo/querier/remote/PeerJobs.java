@@ -50,7 +50,7 @@ public final class PeerJobs implements JobRunner {
                     ? own.run(job, control).result()
                     : ask(member, job, control);
         } catch (RecentPartitions.NotOwnedException e) {
-            return failed(member, job, control, "it was taken over");
+            return failed(member, job, control, "another replica has taken over its log");
         } catch (IOException e) {
             return failed(member, job, control, e.getMessage());
         }

@@ -92,7 +92,10 @@ final class RedundantBlocks {
             if (e.getClass() == InterruptedIOException.class || Thread.interrupted()) {
                 throw new InterruptedException(e.getMessage());
             }
-            log.warn("cannot check block {} for duplicates: {}", block.blockId(), e.getMessage());
+            log.warn(
+                    "cannot check block {} for Tempo 2's duplicates: {}",
+                    block.blockId(),
+                    e.getMessage());
             return false;
         }
     }

@@ -185,6 +185,6 @@ final class FactWireTest {
                                 new PatientControl(),
                                 (_, _) -> resultOf(new FactResult.Builder().build()));
         assertThat(outcome.getFailed().getKind()).isEqualTo(JobFailureKind.LOST);
-        assertThat(outcome.getFailed().getMessage()).contains("unknown to this version");
+        assertThat(outcome.getFailed().getMessage()).contains("; upgrade this");
     }
 }

@@ -212,7 +212,8 @@ class AlertmanagerTest {
                                         "alertmanager: {url: 'http://"
                                                 + address()
                                                 + "/api/v2/alerts'}"))
-                .hasMessageContaining("alertmanager.url: expected what precedes /api/v2/alerts");
+                .hasMessageContaining(
+                        "alertmanager.url: expected the base URL without /api/v2/alerts");
         assertThatThrownBy(() -> TestTempo.start(folder, "ui: {external_url: example.com}"))
                 .hasMessageContaining("ui.external_url: expected what precedes /ui/");
     }

@@ -177,7 +177,9 @@ final class AzureBucket implements Bucket {
 
     @Override
     public void copy(String from, String to) {
-        throw new UnsupportedOperationException("a copy is asynchronous, or needs a signed URL");
+        throw new UnsupportedOperationException(
+                "server-side copy is not supported on Azure, where it is asynchronous or needs a"
+                        + " signed URL");
     }
 
     @Override

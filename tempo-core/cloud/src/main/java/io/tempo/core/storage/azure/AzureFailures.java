@@ -63,7 +63,8 @@ final class AzureFailures {
             String type = response.getHeaderValue(HttpHeaderName.CONTENT_TYPE);
             if (response.getStatusCode() >= 300 && type != null && !type.contains("/xml")) {
                 response.close();
-                throw new HttpResponseException("an error in " + type, response);
+                throw new HttpResponseException(
+                        "an error response with Content-Type " + type, response);
             }
             return response;
         }

@@ -67,7 +67,10 @@ final class MultipartUpload implements AutoCloseable {
         } catch (UploadGoneException e) {
             LOG.debug("the upload of {} had already ended", key);
         } catch (IOException e) {
-            LOG.warn("aborting an upload failed, its parts stay in the bucket: {}", e.getMessage());
+            LOG.warn(
+                    "aborting a multipart upload failed, so its parts stay in the bucket until a"
+                            + " lifecycle rule deletes them: {}",
+                    e.getMessage());
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();

@@ -152,7 +152,8 @@ final class GcsBucket implements Bucket {
             expected = version == null ? ABSENT : Long.parseLong(version);
         } catch (NumberFormatException e) {
             // Versions may come from clients, as ETags.
-            throw new BucketException(Kind.CONDITION_FAILED, "no such generation", e);
+            throw new BucketException(
+                    Kind.CONDITION_FAILED, "the object's generation does not exist", e);
         }
         return String.valueOf(
                 pacer.write(name, () -> insert(properties(name, mark), content, expected))

@@ -56,7 +56,7 @@ final class ResumableUpload implements Bucket.Upload {
         response.ignore();
         String location = response.getHeaders().getLocation();
         if (location == null) {
-            throw new IOException("the response has no Location of the upload");
+            throw new IOException("the response that starts the upload has no Location header");
         }
         return new ResumableUpload(client, new GenericUrl(location));
     }
@@ -82,7 +82,9 @@ final class ResumableUpload implements Bucket.Upload {
                                 && ("bytes=0-" + (end - 1)).equals(stored);
         if (!whole) {
             throw new BucketException(
-                    Kind.TRANSIENT, "sent " + range + ", but the server has " + stored, null);
+                    Kind.TRANSIENT,
+                    "the upload is incomplete: sent " + range + ", but the server has " + stored,
+                    null);
         }
         offset = end;
     }

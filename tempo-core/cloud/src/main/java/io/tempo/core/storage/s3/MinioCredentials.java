@@ -62,8 +62,7 @@ final class MinioCredentials implements AwsCredentialsProvider, SdkAutoCloseable
                 sdk.resolveCredentials();
                 chosen = sdk;
             } catch (SdkClientException none) {
-                LOG.info(
-                        "the AWS SDK finds no credentials, so those of MinIO's variables are used");
+                LOG.info("the AWS SDK found no credentials; using MinIO's environment variables");
                 chosen = () -> minio;
             }
         }

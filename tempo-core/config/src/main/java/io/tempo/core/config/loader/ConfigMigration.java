@@ -203,7 +203,9 @@ public final class ConfigMigration {
         }
         if (overrides.get("defaults") != null) {
             throw ConfigException.of(
-                    overrides.position(), "overrides", "has limits both in defaults and beside it");
+                    overrides.position(),
+                    "overrides",
+                    "has limits both in defaults and beside it; move them all into defaults");
         }
         var frame = (SchemaNode.Block) Schema.ROOT.children().get("overrides");
         List<YamlNode.Entry> flat =

@@ -42,7 +42,7 @@ final class YamlTree {
                 throw ConfigException.of(
                         entry.position(),
                         entry.key(),
-                        "has limits both in it and in the flat form");
+                        "has limits both in it and in the flat form; use only the nested form");
             }
             tree.positions.put(entry.key(), entry.position());
         }

@@ -214,7 +214,8 @@ final class Dictionary {
         }
         byte[] bytes = in.readBytes();
         if (bytes.length != offsets[offsets.length - 1]) {
-            throw new IOException("the texts of rows do not have the lengths that are listed");
+            throw new IOException(
+                    "the strings in the index's facts do not match their stored lengths");
         }
         return new ByteStrings(bytes, offsets, offsets.length - 1);
     }

@@ -156,7 +156,9 @@ public final class SummedFacts<T extends Cacheable> {
                     while (pages.size() < file.pageCount(section())) {
                         pages.add(in.readBits());
                         if (pages.getLast().length() > file.members().size()) {
-                            throw new IOException("a sum has a member that the file lacks");
+                            throw new IOException(
+                                    "summed counts refer to a block that the day file does not"
+                                            + " list");
                         }
                     }
                     return pages;

@@ -68,7 +68,8 @@ public record StoredPage(ByteBuffer bytes, int rawLength) implements Cacheable {
                     Zstd.decompressByteArray(
                             content, 0, rawLength, bytes.array(), bytes.arrayOffset(), length());
             if (found != rawLength) {
-                throw new IOException("it decompresses to " + found + " bytes");
+                throw new IOException(
+                        "a page decompresses to an unexpected size of " + found + " bytes");
             }
             return content;
         } catch (ZstdException e) {

@@ -17,7 +17,8 @@ final class BytePlanes {
     BytePlanes(byte[] bytes, int rows) throws IOException {
         if (bytes.length % rows != 0 || bytes.length / rows > Long.BYTES) {
             throw new IOException(
-                    "%d bytes are no numbers of %d rows".formatted(bytes.length, rows));
+                    "a flat table page of %d bytes has an invalid size for %d rows"
+                            .formatted(bytes.length, rows));
         }
         this.bytes = bytes;
         this.rows = rows;

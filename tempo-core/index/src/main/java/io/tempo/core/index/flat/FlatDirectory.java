@@ -91,7 +91,7 @@ record FlatDirectory(
             chunkRows.add(in.readVarint(MAX_CHUNK_ROWS));
         }
         if (chunkRows.contains(0)) {
-            throw new IOException("a chunk has no rows");
+            throw new IOException("a flat table chunk has no rows");
         }
         Map<String, List<IndexPage>> columns = new HashMap<>();
         long end = 0;

@@ -259,7 +259,9 @@ final class GroupCounts {
             gapOrder = (int) Math.min(Long.SIZE, in.read(SMALL));
             countOrder = (int) Math.min(Long.SIZE, in.read(0)) - 1;
             if (width == 0 || low + width > Precision.BIN_LIMIT) {
-                throw new IOException("a rollup has counts in bins up to " + (low + width));
+                throw new IOException(
+                        "a rollup has an invalid range of duration bins, ending at "
+                                + (low + width));
             }
         }
 
@@ -279,7 +281,7 @@ final class GroupCounts {
                 column %= width;
             }
             if (column < 0 || cell > MAX_CELL) {
-                throw new IOException("a rollup has a count outside its cells");
+                throw new IOException("a rollup has a count with an invalid time or duration");
             }
             bin = (int) (low + column);
             return true;

@@ -230,7 +230,8 @@ final class Groups {
             for (int group = start(tier); group < start(tier + 1); group++) {
                 weights[group] = in.readDouble();
                 if (!(weights[group] >= 1)) {
-                    throw new IOException("a group has the weight " + weights[group]);
+                    throw new IOException(
+                            "a rollup group has the invalid sampling weight " + weights[group]);
                 }
             }
         }
@@ -256,7 +257,11 @@ final class Groups {
                 long value = in.readZigzag();
                 if (dimension.type() == Dimension.Type.TEXT
                         && (value < least || value > texts.length)) {
-                    throw new IOException("a group has text " + value + " of " + texts.length);
+                    throw new IOException(
+                            "a rollup group has an invalid string ID: "
+                                    + value
+                                    + " of "
+                                    + texts.length);
                 }
                 values[d][group] = value;
             }

@@ -83,7 +83,8 @@ public final class ValuesPart implements IndexPart {
             }
         }
         if (added != summary.fields().size()) {
-            throw block.damaged(Summary.PART, 0, "its fields are not those of the values");
+            throw block.damaged(
+                    Summary.PART, 0, "the summary and the value lists have different fields");
         }
     }
 }

@@ -130,7 +130,7 @@ final class LookBack implements AutoCloseable {
             wasSilent = true;
         }
         if (again) {
-            throw new KafkaException("its leader answers, but returns no records");
+            throw new KafkaException("the partition's leader responds, but returns no records");
         }
     }
 

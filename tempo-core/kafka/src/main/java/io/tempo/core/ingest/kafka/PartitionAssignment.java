@@ -63,7 +63,11 @@ final class PartitionAssignment {
         }
         if (existing.size() < wanted.size()) {
             LOG.warn(
-                    "topic {} has {} partitions, so some of {} do not exist", topic, count, wanted);
+                    "topic {} has {} partitions, so some of {} do not exist; check the configured"
+                            + " partitions",
+                    topic,
+                    count,
+                    wanted);
         }
         fixed = existing;
         List<TopicPartition> names = fixed.stream().map(p -> new TopicPartition(topic, p)).toList();

@@ -381,7 +381,8 @@ public final class SpanLogReader implements AutoCloseable {
         } catch (LogTruncationException e) {
             if (!e.partitions().contains(name)) {
                 throw new TimeoutException(
-                        "another partition was truncated, and is handled first", e);
+                        "the log truncation of another partition must be handled first; will retry",
+                        e);
             }
             return Optional.ofNullable(e.divergentOffsets().get(name));
         } finally {

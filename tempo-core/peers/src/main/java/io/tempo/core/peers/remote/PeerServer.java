@@ -101,7 +101,9 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
                         replies[i] =
                                 PushCodec.encode(
                                         late
-                                                ? refusal("the call arrived too late")
+                                                ? refusal(
+                                                        "the forwarded spans reached this replica"
+                                                                + " too late; retry")
                                                 : store(incarnation, request.getParts(i))));
         return PushPartsReply.newBuilder()
                 .setIncarnation(incarnation())
@@ -112,7 +114,7 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
     private PushOutcome store(Optional<UUID> incarnation, PushRequest request) {
         int bytes = request.getSpans().size();
         if (!bodies.tryAcquire(bytes)) {
-            return refusal("no memory for the request");
+            return refusal("the replica has no memory for the request; retry later");
         }
         try {
             return peer.receive(
@@ -180,7 +182,7 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
             caller.onError(Status.UNAVAILABLE.withDescription(e.getMessage()).asException());
             return;
         } catch (Exception | OutOfMemoryError e) {
-            LOG.error("a call of another instance failed", e);
+            LOG.error("handling a call from another replica failed", e);
             caller.onError(Status.INTERNAL.withDescription(e.toString()).asException());
             return;
         }

@@ -55,7 +55,7 @@ final class StoredBlockSink implements BlockSink {
             objects.put(BlockStore.key(tenant, block, BlockStore.META_COPY), meta);
         } catch (IOException e) {
             LOG.warn(
-                    "block {} is stored without a copy of its meta: {}",
+                    "block {} is stored, but writing its backup meta.copy.json failed: {}",
                     block,
                     FileFailure.describe(e));
         }

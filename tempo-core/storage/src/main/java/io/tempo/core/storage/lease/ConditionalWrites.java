@@ -45,7 +45,11 @@ record ConditionalWrites(ObjectStore store, boolean areAtomic) {
             try {
                 store.delete(trial);
             } catch (IOException e) {
-                LOG.warn("deleting the trial object {} failed: {}", trial, FileFailure.describe(e));
+                LOG.warn(
+                        "deleting {}, a test object for conditional writes, failed; it is safe to"
+                                + " delete: {}",
+                        trial,
+                        FileFailure.describe(e));
             }
         }
         if (problem != null) {

@@ -227,7 +227,11 @@ public final class Lease implements AutoCloseable {
         try {
             write(StoredState::free);
         } catch (IOException e) {
-            LOG.warn("releasing the lease of {} failed: {}", shared.key(), FileFailure.describe(e));
+            LOG.warn(
+                    "releasing the lease of {} failed, so other processes must wait until it"
+                            + " expires: {}",
+                    shared.key(),
+                    FileFailure.describe(e));
         } finally {
             lose("it was released");
             if (interrupted) {

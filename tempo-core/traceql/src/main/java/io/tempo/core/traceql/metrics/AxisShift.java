@@ -20,7 +20,11 @@ record AxisShift(int from, int to, long by) {
     /** The new number of an interval. */
     int apply(int interval) throws IOException {
         if (interval < 0 || interval >= from || interval + by < 0 || interval + by >= to) {
-            throw new IOException("a value of interval " + (interval + 1L) + " of " + from);
+            throw new IOException(
+                    "a metrics result has a value outside the time range: interval "
+                            + (interval + 1L)
+                            + " of "
+                            + from);
         }
         return (int) (interval + by);
     }

@@ -266,7 +266,7 @@ final class Sketches extends Accumulator {
     void read(int group, CodedInputStream in, AxisShift shift) throws IOException {
         int theirScale = in.readUInt32();
         if (theirScale < 0 || theirScale > SketchKeys.FINEST_SCALE) {
-            throw new IOException("quantile sketches of scale " + theirScale);
+            throw new IOException("quantile sketches have the unsupported scale " + theirScale);
         }
         in.readBool(); // the unused flag
         for (int i = in.readUInt32(); i != 0; i = in.readUInt32()) {

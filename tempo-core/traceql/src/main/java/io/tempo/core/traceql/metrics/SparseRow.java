@@ -103,13 +103,14 @@ final class SparseRow {
         int width = cells.length;
         int form = in.readRawByte();
         if (form < SPARSE_DOUBLES || form > DENSE_INTEGERS) {
-            throw new IOException("unknown form of a row: " + form);
+            throw new IOException("a metrics series has an unknown encoding: " + form);
         }
         boolean dense = form == DENSE_DOUBLES || form == DENSE_INTEGERS;
         boolean integers = form == SPARSE_INTEGERS || form == DENSE_INTEGERS;
         int filled = dense ? width : in.readUInt32();
         if (filled < 0 || filled > width) {
-            throw new IOException(filled + " values in a row of " + width);
+            throw new IOException(
+                    filled + " values do not fit a metrics series of length " + width);
         }
         size = 0;
         int at = 0;
@@ -117,7 +118,8 @@ final class SparseRow {
             if (!dense) {
                 int skipped = in.readUInt32();
                 if (skipped < 0 || skipped > width - 1 - at) {
-                    throw new IOException("a row is longer than " + width + " intervals");
+                    throw new IOException(
+                            "a metrics series is longer than " + width + " intervals");
                 }
                 at += skipped;
             }

@@ -79,7 +79,7 @@ final class Alertmanager implements AutoCloseable {
         String prefix = base.path().replaceFirst("/+$", "");
         if (prefix.contains("?") || prefix.matches(".*/api/v[12](/alerts)?")) {
             throw new IOException(
-                    "%s.url: expected what precedes %s, such as %s, found %s"
+                    "%s.url: expected the base URL without %s, such as %s, found %s"
                             .formatted(
                                     KEY,
                                     ROUTE,
@@ -102,10 +102,7 @@ final class Alertmanager implements AutoCloseable {
             } catch (IllegalArgumentException _) {
                 // The exception's message would show the value, which may be a secret.
                 throw new IOException(
-                        KEY
-                                + ".headers: expected an HTTP header's name and value, found others"
-                                + " in "
-                                + name);
+                        KEY + ".headers: invalid name or value of the HTTP header " + name);
             }
         }
         return all.build();

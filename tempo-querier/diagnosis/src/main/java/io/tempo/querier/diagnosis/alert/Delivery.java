@@ -77,8 +77,8 @@ final class Delivery implements AutoCloseable {
             return json.readStarts(alertmanager.firing(AlertJson.ALERT_NAME));
         } catch (IOException e) {
             log.warn(
-                    "cannot read the firing alerts from {}, so some from before this start may"
-                            + " expire while their fault goes on: {}",
+                    "cannot read the firing alerts from {}, so alerts from before this restart may"
+                            + " resolve although their incidents continue: {}",
                     alertmanager.url(),
                     e instanceof JsonProcessingException ? "expected JSON" : e.getMessage());
             return Map.of();
