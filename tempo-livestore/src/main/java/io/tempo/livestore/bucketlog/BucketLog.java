@@ -285,12 +285,13 @@ public final class BucketLog {
      * As {@link #probe}, but also fails if the log was stalled a short while ago: a store that has
      * just come back may not have done so for other instances yet.
      */
-    public void prove() throws IOException {
+    public void requireStable() throws IOException {
         lock.lock();
         try {
             if (isStalled()
                     || System.nanoTime() - stallEndedNanos < RECOVERY * pacing.stall().toNanos()) {
-                throw new IOException("the log is stalled, or has just recovered");
+                throw new IOException(
+                        "writes to the log in the bucket are stalled, or have only just resumed");
             }
             syncUpTo(openNumber() + 1);
         } finally {

@@ -30,14 +30,15 @@ final class ClockWatch {
         this.lastNanos = clocks.nanos();
     }
 
-    /** Whether the clock has not jumped in the last hour, or since the start. */
+    /** Whether no clock jump was detected in the last hour of running time. */
     synchronized boolean isSteady() {
         Instant now = clocks.now();
         long nanos = clocks.nanos();
         Duration jump = Duration.between(last.plusNanos(nanos - lastNanos), now);
         if (jump.abs().compareTo(TOLERANCE) > 0) {
             LOG.warn(
-                    "the clock jumped from {} to {}; retention by age is paused for an hour",
+                    "the clock jumped from {} to {}; retention by age is paused for an hour. Check"
+                            + " this host's time synchronization",
                     now.minus(jump),
                     now);
             distrusted = true;
