@@ -85,9 +85,7 @@ async function fetchMetrics(parameters: MetricsRequest, signal?: AbortSignal): P
 
 function reportMessage(query: string, message = ''): void {
   const unexpected = query.includes(SMALL_SCAN) ? message.replace(SAMPLED_SCANS, '') : message;
-  if (unexpected) {
-    reportPartial(unexpected);
-  }
+  reportPartial(query, unexpected);
 }
 
 /** As {@link fetchMetrics}, but it reports its progress. */

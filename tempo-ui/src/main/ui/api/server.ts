@@ -14,6 +14,8 @@ export interface ServerSettings {
   links: { title: string; url: string }[];
   /** The longest ranges that queries may cover; 0 for no limit. */
   limits: { searchSeconds: number; metricsSeconds: number };
+  /** Absent if the server is one process. */
+  mode?: 'replicas' | 'microservices';
   /** Of the configured receiver. */
   otlpHttpPort?: number;
   /** Whether that receiver listens on localhost only. */

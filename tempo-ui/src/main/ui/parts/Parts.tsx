@@ -3,6 +3,7 @@ import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 
 import { ApiError } from '../api/client';
 import { visible } from '../api/values';
+import { useBanner } from '../state/missing';
 import { retry } from '../state/retry';
 import { change, currentView } from '../state/url';
 import { CANCELLED } from '../state/work';
@@ -129,12 +130,11 @@ export function OnlyTheLast({ length }: { length: string | undefined }) {
   );
 }
 
-/** What the server says about the limits of an answer. */
+/** What the server says about the limits of an answer. Missing data goes to the page's banner. */
 export function Warnings({ texts = [] }: { texts: string[] | undefined }) {
   return (
     <>
-      {texts.map((text) => (
-        <p class="note">{visible(text)}</p>
+      {useBanner(texts).map((text) => (<p class="note">{visible(text)}</p>
       ))}
     </>
   );

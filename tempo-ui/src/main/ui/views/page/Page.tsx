@@ -9,6 +9,7 @@ import { addressOf, useView, type View } from '../../state/url';
 import { Search } from '../search/Search';
 import { Account } from './Account';
 import { HeaderMenu } from './HeaderMenu';
+import { OutageBanner } from './OutageBanner';
 import { useTraceQl } from './plainQuery';
 
 const TraceView = later(
@@ -114,6 +115,7 @@ export function Page() {
           ?
         </button>
       </header>
+{page !== 'status' && <OutageBanner />}
       <main class={page === 'incidents' || page === 'service' ? `${page}-view` : page} tabIndex={-1}>
         {/* A hidden heading for the views that have no visible one. */}
         {LINKS.map(([name, text]) => name === tab && <h1 class="unseen">{text}</h1>)}

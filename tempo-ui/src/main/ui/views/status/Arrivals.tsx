@@ -36,12 +36,12 @@ function timeOf(text: string | undefined): string {
 }
 
 /** Spans that this process has received, truncated and refused; services with losses first. */
-export function Arrivals({ ingest }: { ingest: Ingest }) {
+export function Arrivals({ ingest, isAlone }: { ingest: Ingest; isAlone: boolean }) {
   const tenants = ingest.services.some(({ tenant }) => tenant !== 'single-tenant');
   const losses = (counts: Counts) => counts.refusedSpans + counts.truncatedAttributes;
   return (
     <section class="arrivals">
-      <h2>{`Spans since ${timeOf(ingest.since)}`}</h2>
+      <h2>{`Spans ${isAlone ? '' : 'at this replica '}since ${timeOf(ingest.since)}`}</h2>
       {ingest.refusedTokens && <RefusedTokens {...ingest.refusedTokens} />}
       {ingest.refusedOrigins?.map(({ origin, setting, requests, lastRefused }) => (
         <p class="note problem">

@@ -2,37 +2,32 @@ import { useEffect, useState } from 'preact/hooks';
 
 import { ApiError, ask, askJson, rootAddress } from '../../api/client';
 import type { ServerSettings } from '../../api/server';
-import { count } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
 import { change, useView } from '../../state/url';
 import { pause } from '../../state/clock';
 import { Alerts, type AlertStatus } from './Alerts';
 import { Arrivals, Disks, type Ingest } from './Arrivals';
+import type { Cluster } from './cluster';
+import { Instances } from './Instances';
+import { Paths } from './Paths';
+import { Senders } from './Senders';
 import { Stored, type StoredBlocks } from './Stored';
-
-type Part = [name: string, state: string, reason: string];
+import { Verdict } from './Verdict';
 
 interface Report {
   version: string;
   /** The reason if the process is not ready. */
   unready: string;
   /** Absent if the token lacks the role for the status pages. */
-  parts?: Part[];
-  /** Absent without `peers.enabled`. */
-  peers?: Peers;
+  cluster?: Cluster;
+  isAlone: boolean;
   /** Absent without `alertmanager.url`. */
   alerts?: AlertStatus;
   /** Absent in a process without a distributor; an error if it cannot be read. */
   ingest?: Ingest | Error;
   disks: ServerSettings['disks'];
   stored?: StoredBlocks;
-}
-
-/** As returned by `/status/peers`. */
-interface Peers {
-  problem?: string;
-  instances: { name: string; address: string; state: string; log: string; version: string; problem: string }[];
 }
 
 const AGAIN_MILLIS = 5000;
@@ -52,23 +47,14 @@ async function report(): Promise<Report> {
     text('status/services').catch(unlessForbidden),
     ask('settings?stored').then((response) => response.json() as Promise<ServerSettings & Pick<Report, 'stored'>>),
   ]);
-  const known = { version: build.buildVersion ?? '', unready, disks: settings.disks, stored: settings.stored };
-  if (services === undefined) {
-    return known;
-  }
-  // A heading, the column names, then a row for each part; columns are separated by two or more spaces.
-  const rows = services.trim().split('\n').slice(2);
-  const parts = rows
-    .map((row) => row.trim().split(/\s{2,}/))
-    .map(([name = '', state = '', reason = '']): Part => [name, state, reason]);
-  const peers = parts.some(([name]) => name === 'peers') ? await askStatus<Peers>('peers') : undefined;
-  const ingest = await askStatus<Ingest>('ingest').catch((failure: ApiError) =>
-    failure.status === 404 ? undefined : failure,
-  );
-  const alerts = parts.some(([name]) => name === 'incident-alerts')
-    ? await askStatus<AlertStatus>('alerts')
-    : undefined;
-  return { ...known, parts, peers, alerts, ingest };
+const { disks, stored, mode } = settings;
+const known = { version: build.buildVersion ?? '', unready, disks, stored, isAlone: mode === undefined };
+if (services === undefined) { return known; }
+const [cluster, ingest, alerts] = await Promise.all([
+askStatus<Cluster>('cluster'),
+mode === 'microservices' ? undefined : askStatus<Ingest>('ingest').catch((failure: ApiError) => failure),
+/^\s*incident-alerts\s/m.test(services) ? askStatus<AlertStatus>('alerts') : undefined]);
+return { ...known, cluster, alerts, ingest };
 }
 
 function unlessForbidden(failure: unknown): undefined {
@@ -80,31 +66,6 @@ function unlessForbidden(failure: unknown): undefined {
 
 async function askStatus<T>(page: string): Promise<T> {
   return (await ask(rootAddress(`status/${page}`), { headers: { Accept: 'application/json' } })).json();
-}
-
-function Instances({ peers }: { peers: Peers }) {
-  return (
-    <>
-      <h2>Instances</h2>
-      {peers.problem && <p>{`Results are partial: ${peers.problem}`}</p>}
-      <table class="instances">
-        <tbody>
-          {peers.instances.map(({ name, state, address, log, version, problem }) => (
-            <tr>
-              <th scope="row">
-                {name}
-                <small>{`${address}, version ${version}, log: ${log}`}</small>
-              </th>
-              <td class={state === 'missing' || problem ? 'wrong' : 'fine'}>
-                {state === 'self' ? 'this instance' : state}
-                {problem && `, unreachable: ${problem}`}
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </>
-  );
 }
 
 /** The server's health and configuration. */
@@ -130,77 +91,46 @@ export function Status() {
   return (
     <>
       {failure !== undefined && <Problem failure={failure} />}
-      {state && (
-        <section class="state">
-          <Health report={state} />
-          <p>{`Version ${state.version}`}</p>
-          {state.peers && <Instances peers={state.peers} />}
-          {state.alerts && <Alerts alerts={state.alerts} />}
-          {state.stored && <Stored stored={state.stored} />}
-          {state.disks && <Disks disks={state.disks} />}
-          {state.parts ? (
-            <Components parts={state.parts} />
-          ) : (
-            <p>
-              Components, counts of spans and the configuration are shown to tokens with the role <code>admin</code>.
-              With multitenancy, such a token must be valid for all tenants: <code>--tenant '*'</code>.
-            </p>
-          )}
-        </section>
-      )}
-      {state?.ingest instanceof Error ? (
-        <Problem failure={state.ingest} />
-      ) : (
-        state?.ingest?.since && <Arrivals ingest={state.ingest} />
-      )}
-      {state?.parts && <Configuration />}
-    </>
-  );
+{state && <Sections report={state} isOutdated={failure !== undefined} />}
+</>);
 }
 
-function Health({ report: { unready, parts = [] } }: { report: Report }) {
-  const failing = parts.filter(([, , reason]) => reason);
-  const ready = failing.length > 0 ? 'Ready, with problems' : 'Ready';
-  return (
-    <>
-      <h1 class={unready || failing.length > 0 ? 'unready' : 'ready'}>{unready ? 'Not ready' : ready}</h1>
-      {unready && <pre>{unready}</pre>}
-      {failing.map(([name, , reason]) => (
-        <p>
-          <strong class="wrongs">{name}</strong>
-          {`: ${reason}`}
-        </p>
-      ))}
-    </>
-  );
-}
-
-function Components({ parts }: { parts: Part[] }) {
-  const running = parts.filter(([, status]) => status === 'Running').length;
-  return (
-    <details open={running < parts.length}>
-      <summary>{`${running} of ${count(parts.length, 'component')} running`}</summary>
-      <table>
-        <tbody>
-          {parts.map(([name, status]) => (
-            <tr>
-              <th scope="row">{name}</th>
-              <td class={status === 'Running' ? 'fine' : 'wrong'}>{status}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </details>
-  );
+function Sections({ report, isOutdated }: { report: Report; isOutdated: boolean }) {
+const { cluster, isAlone, alerts, stored, disks, ingest } = report;
+const isWide = cluster !== undefined && !isAlone;
+const facts = (<>
+{alerts && <Alerts alerts={alerts} />}
+{stored && <Stored stored={stored} retentionSeconds={cluster?.storage.retentionSeconds} />}
+{disks && <Disks disks={disks} />}
+</>);
+return (<>
+<section class={isWide ? 'state of-cluster' : 'state'}>
+{isOutdated ? <h1 class="is-unknown">Unknown</h1> : <Verdict {...report} />}
+{!isWide && <p>{`Version ${report.version}`}</p>}
+{!isWide && facts}
+{!cluster && (<p>
+Problems, instances, counts of spans and the configuration are shown to tokens with the role <code>admin</code>.
+With multitenancy, such a token must be valid for all tenants: <code>--tenant '*'</code>.
+</p>)}
+</section>
+{isWide && (<>
+<Paths cluster={cluster} />
+<Instances instances={cluster.instances} />
+<Senders services={cluster.services} />
+<section class="storage-facts">{facts}</section>
+</>)}
+{ingest instanceof Error ? <Problem failure={ingest} /> : ingest?.since && <Arrivals ingest={ingest} isAlone={isAlone} />}
+{cluster && <Configuration />}
+</>);
 }
 
 function Configuration() {
-  const mode = useView().config ?? 'diff';
+  const chosen = useView().config;
+const mode = chosen ?? 'diff';
   const { value, failure } = useAnswer(() => text(`status/config${mode === 'all' ? '' : `?mode=${mode}`}`), [mode]);
   const config = value?.replace(/^GET .*\n---\n/, '').trim();
   return (
-    <section class="config">
-      <h2>Configuration</h2>
+    <details class="config" open={chosen !== undefined || undefined}><summary>Configuration</summary>
       <select
         aria-label="Which configuration"
         value={mode}
@@ -211,7 +141,6 @@ function Configuration() {
         ))}
       </select>
       {failure !== undefined && <Problem failure={failure} />}
-      {config !== undefined && <pre>{config.replace(/^\{\}$/, '') || 'Nothing: all keys have their defaults.'}</pre>}
-    </section>
+      {config !== undefined && <pre>{config.replace(/^\{\}$/, '') || 'Nothing: all keys have their defaults.'}</pre>}</details>
   );
 }

@@ -63,7 +63,7 @@ final class ClusterBenchmark implements Callable<Integer> {
         Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
         System.out.println("starting; logs  " + cluster.log("*"));
         if (serve) {
-            cluster.start("");
+            cluster.serve();
             System.out.println("look at traces  " + cluster.address("query-frontend"));
             System.out.println("send spans to   " + cluster.otlp() + "/v1/traces");
             Thread.currentThread().join();

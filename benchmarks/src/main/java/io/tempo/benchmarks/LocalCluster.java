@@ -41,6 +41,10 @@ final class LocalCluster implements AutoCloseable {
 
     static final int MAX_QUERIERS = 1 + MORE_QUERIERS.size();
     static final String BROKER = "kafka";
+
+    /** The lines of {@code component.yaml} about which this project's components would warn. */
+    private static final String ONLY_FOR_TEMPO = "(?m)^.* # only for Tempo\n";
+
     private static final Duration START = Duration.ofMinutes(30);
 
     // Distances from the first port; a component adds its number to the first two.
@@ -58,7 +62,8 @@ final class LocalCluster implements AutoCloseable {
     private final Map<String, Object> settings;
     private final SequencedMap<String, Process> processes = new LinkedHashMap<>();
     private String s3 = "";
-    private boolean closed;
+    private volatile boolean closed;
+    private boolean isInteractive;
 
     /**
      * A cluster that is not started yet.
@@ -121,10 +126,26 @@ final class LocalCluster implements AutoCloseable {
         }
         Instant deadline = Instant.now().plus(START);
         startBroker();
+        tell(BROKER, "127.0.0.1:" + (port + KAFKA));
         while (!isOpen(port + KAFKA)) {
             pause(BROKER, deadline);
         }
         start(targets);
+    }
+
+    /**
+     * Starts this project's components on a folder, and prints their addresses, what they wait for,
+     * and their exits.
+     */
+    void serve() throws IOException, InterruptedException {
+        isInteractive = true;
+        start("");
+    }
+
+    private void tell(String name, String news) {
+        if (isInteractive && !closed) {
+            System.out.printf("%-18s %s%n", name, news);
+        }
     }
 
     /** Kills some components, starts them again, and returns when they are ready. */
@@ -145,19 +166,34 @@ final class LocalCluster implements AutoCloseable {
             command.add("-target=" + (MORE_QUERIERS.contains(target) ? "querier" : target));
             command.add("-config.file=" + configure(target, "component.yaml"));
             launch(target, command);
+            tell(target, address(target).toString());
         }
-        for (String target : some) {
-            awaitReady(target);
-        }
+        awaitReady(some);
     }
 
     /** Returns when a component is ready. */
     void awaitReady(String target) throws IOException, InterruptedException {
+        awaitReady(List.of(target));
+    }
+
+    private void awaitReady(List<String> some) throws IOException, InterruptedException {
         Instant deadline = Instant.now().plus(START);
-        try (ServerApi api = api(target)) {
-            while (!isReady(api)) {
-                pause(target, deadline);
+        Map<String, String> told = new HashMap<>();
+        List<String> awaited = new ArrayList<>(some);
+        while (true) {
+            for (String target : List.copyOf(awaited)) {
+                String state = readiness(target);
+                if (!state.equals(told.put(target, state))) {
+                    tell(target, state);
+                }
+                if (state.startsWith("ready")) {
+                    awaited.remove(target);
+                }
             }
+            if (awaited.isEmpty()) {
+                return;
+            }
+            pause(awaited.getFirst(), deadline);
         }
     }
 
@@ -166,11 +202,11 @@ final class LocalCluster implements AutoCloseable {
         return port + (more < 0 ? TARGETS.indexOf(name) : TARGETS.size() + more);
     }
 
-    private static boolean isReady(ServerApi api) throws InterruptedException {
-        try {
-            return api.saysReady();
+    private String readiness(String target) throws InterruptedException {
+        try (ServerApi api = api(target)) {
+            return api.readiness();
         } catch (IOException notYet) {
-            return false;
+            return "starting";
         }
     }
 
@@ -221,6 +257,9 @@ final class LocalCluster implements AutoCloseable {
                         Map.entry("s3", s3)));
         try (InputStream template = LocalCluster.class.getResourceAsStream(resource)) {
             String text = new String(template.readAllBytes(), StandardCharsets.UTF_8);
+            if (isInteractive) {
+                text = text.replaceAll(ONLY_FOR_TEMPO, "");
+            }
             for (Map.Entry<String, Object> value : values.entrySet()) {
                 text = text.replace("<" + value.getKey() + ">", value.getValue().toString());
             }
@@ -238,6 +277,18 @@ final class LocalCluster implements AutoCloseable {
                         .redirectErrorStream(true)
                         .redirectOutput(log(name).toFile())
                         .start());
+        var _ =
+                processes
+                        .get(name)
+                        .onExit()
+                        .thenAccept(
+                                ended ->
+                                        tell(
+                                                name,
+                                                "exited with code "
+                                                        + ended.exitValue()
+                                                        + ", see "
+                                                        + log(name)));
     }
 
     private static boolean isOpen(int port) {

@@ -83,6 +83,17 @@ final class ServerApi implements AutoCloseable {
         return send(get(PROBE_TENANT, "/ready", "*/*")).statusCode() == 200;
     }
 
+    /** What {@code /ready} says, in one line that begins with "ready" or "waits". */
+    String readiness() throws IOException, InterruptedException {
+        var response = send(get(PROBE_TENANT, "/ready", "*/*"));
+        String text =
+                new String(response.body(), StandardCharsets.UTF_8)
+                        .strip()
+                        .replaceAll("\\s*\n", "; ")
+                        .replace(":;", ":");
+        return response.statusCode() == 200 ? text : "waits: " + text;
+    }
+
     /**
      * Sends spans, and retries every second while the server refuses them temporarily.
      *

@@ -1,5 +1,5 @@
 # A component of LocalCluster, which fills in the names in angle brackets.
-# Only Tempo needs memberlist, usage_report, and most of the rings and folders.
+# config/distributed.sh leaves out the marked lines.
 usage_report: {reporting_enabled: false}
 multitenancy_enabled: <tenants>
 stream_over_http_enabled: true
@@ -9,15 +9,15 @@ server:
   http_server_write_timeout: <timeout>
   grpc_listen_address: 127.0.0.1
   grpc_listen_port: <grpc>
-memberlist:
-  bind_addr: [127.0.0.1]
-  bind_port: <gossip>
-  advertise_addr: 127.0.0.1
-  advertise_port: <gossip>
-  join_members: ["127.0.0.1:<seed>"]
-  abort_if_cluster_join_fails: false
+memberlist: # only for Tempo
+  bind_addr: [127.0.0.1] # only for Tempo
+  bind_port: <gossip> # only for Tempo
+  advertise_addr: 127.0.0.1 # only for Tempo
+  advertise_port: <gossip> # only for Tempo
+  join_members: ["127.0.0.1:<seed>"] # only for Tempo
+  abort_if_cluster_join_fails: false # only for Tempo
 distributor:
-  ring: {instance_addr: 127.0.0.1}
+  ring: {instance_addr: 127.0.0.1} # only for Tempo
   receivers:
     otlp:
       protocols:
@@ -38,7 +38,7 @@ block_builder:
   consume_cycle_duration: 30s
   wal: {path: "<folder>/builder"}
 metrics_generator:
-  ring: {instance_addr: 127.0.0.1}
+  ring: {instance_addr: 127.0.0.1} # only for Tempo
   storage: {path: "<folder>/generator"}
 query_frontend:
   query_end_cutoff: 0s
@@ -53,12 +53,12 @@ backend_worker:
   backoff: <backoff>
   compaction: {block_retention: <retention>}
   backend_scheduler_addr: 127.0.0.1:<scheduler>
-  ring: {instance_addr: 127.0.0.1}
+  ring: {instance_addr: 127.0.0.1} # only for Tempo
 storage:
   trace:
     backend: <backend>
     blocklist_poll: <poll>
-    wal: {path: "<folder>/wal"}
+    wal: {path: "<folder>/wal"} # only for Tempo
     local: {path: "<blocks>"}
     s3: {endpoint: "<s3>", bucket: traces, region: local, access_key: <name>, secret_key: tempo, insecure: true, forcepathstyle: true}
 overrides:

@@ -7,6 +7,7 @@ import io.tempo.app.export.ImportCommand;
 import io.tempo.app.loadgen.LoadGenCommand;
 import io.tempo.app.process.TempoProcess;
 import io.tempo.app.query.QueryCommand;
+import io.tempo.app.query.StatusCommand;
 import io.tempo.app.redact.RedactCommand;
 import io.tempo.app.token.TokenCommand;
 import io.tempo.core.config.loader.ConfigLoader;
@@ -34,6 +35,7 @@ final class TempoCommand implements Callable<Integer> {
     static final List<Class<?>> COMMANDS =
             List.of(
                     QueryCommand.class,
+                    StatusCommand.class,
                     BlocksCommand.class,
                     RedactCommand.class,
                     ExportCommand.class,

@@ -87,6 +87,11 @@ public final class Distributor {
         return status.set("refusedOrigins", refusedOrigins.toJson());
     }
 
+    /** The spans and bytes that each service has sent so far. */
+    public ServiceTotals serviceTotals() {
+        return services.totals();
+    }
+
     boolean takesLogs() {
         return takesLogs;
     }

@@ -10,9 +10,11 @@ import com.google.common.base.Ascii;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
+import io.tempo.distributor.ServiceTotals.Service;
 
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -29,12 +31,11 @@ final class ServiceSpanCounts {
 
     private static final int MAX_NAME_LENGTH = 200;
 
-    private record Service(String tenant, String name) {}
-
     private record Refusal(long millis, String message) {}
 
     private static final class Counts {
         final LongAdder received = new LongAdder();
+        final LongAdder bytes = new LongAdder();
         final LongAdder refused = new LongAdder();
         final LongAdder truncated = new LongAdder();
         volatile long lastSeenMillis;
@@ -61,6 +62,7 @@ final class ServiceSpanCounts {
 
     private final Instant since = Instant.ofEpochMilli(System.currentTimeMillis());
     private final Counts total = new Counts();
+    private ServiceTotals lastTotals = ServiceTotals.NONE;
     private final Cache<Service, Counts> services =
             Caffeine.newBuilder().maximumSize(MAX_SERVICES).executor(Runnable::run).build();
 
@@ -98,7 +100,9 @@ final class ServiceSpanCounts {
             spans = new int[batch.resourceCount()];
             names = new String[spans.length];
             counts = new Counts[spans.length];
+            int[] bytes = new int[spans.length];
             for (int s = 0; s < batch.spanCount(); s++) {
+                bytes[batch.spanResource(s)] += batch.spanLength(s);
                 spans[batch.spanResource(s)]++;
             }
             for (int r = 0; r < spans.length; r++) {
@@ -108,6 +112,9 @@ final class ServiceSpanCounts {
                 }
                 names[r] = Ascii.truncate(batch.serviceName(r), MAX_NAME_LENGTH, "…");
                 counts[r] = services.get(new Service(tenant.value(), names[r]), s -> new Counts());
+                if (countsSpans) {
+                    counts[r].bytes.add((long) bytes[r] + batch.resourceLength(r));
+                }
                 receive(counts[r], spans[r]);
             }
             receive(total, batch.spanCount() + (long) batch.rejectedSpans());
@@ -163,6 +170,29 @@ final class ServiceSpanCounts {
         }
     }
 
+    /** A snapshot, which is reused while no spans arrive. */
+    synchronized ServiceTotals totals() {
+        long spans = total.received.sum();
+        long refused = total.refused.sum();
+        if (spans != lastTotals.spans() || refused != lastTotals.refusedSpans()) {
+            Map<Service, ServiceTotals.Counts> all = new HashMap<>();
+            services.asMap()
+                    .forEach(
+                            (service, of) ->
+                                    all.put(
+                                            service,
+                                            new ServiceTotals.Counts(
+                                                    of.received.sum(),
+                                                    of.bytes.sum(),
+                                                    of.refused.sum())));
+            Refusal last = total.lastRefusal;
+            lastTotals =
+                    new ServiceTotals(
+                            spans, refused, last == null ? "" : last.message, Map.copyOf(all));
+        }
+        return lastTotals;
+    }
+
     ObjectNode toJson() {
         ObjectNode json = JsonNodeFactory.instance.objectNode().put("since", since.toString());
         total.writeTo(json);
@@ -176,8 +206,8 @@ final class ServiceSpanCounts {
                                 entry.getValue()
                                         .writeTo(
                                                 list.addObject()
-                                                        .put("tenant", entry.getKey().tenant)
-                                                        .put("service", entry.getKey().name)));
+                                                        .put("tenant", entry.getKey().tenant())
+                                                        .put("service", entry.getKey().name())));
         return json;
     }
 }

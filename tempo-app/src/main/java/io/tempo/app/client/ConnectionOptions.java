@@ -60,7 +60,9 @@ public final class ConnectionOptions {
 
     /** A client for the server; to be closed by the caller. */
     public TempoApi open() {
-        return open(base("--url", url));
+        TempoApi api = open(base("--url", url));
+        api.onWaitForQuerier(spec.commandLine().getErr()::println);
+        return api;
     }
 
     /**

@@ -2,6 +2,7 @@ package io.tempo.app.client;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.Status;
@@ -22,8 +23,10 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 
 /** A client of the HTTP API. */
 public final class TempoApi implements AutoCloseable {
@@ -34,10 +37,17 @@ public final class TempoApi implements AutoCloseable {
     private static final int LONGEST_MESSAGE = 2000;
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
+    private static final Duration SLOW = Duration.ofSeconds(3);
+    private static final String NO_QUERIER = "no querier is connected";
+    private static final String PORT_FORWARD =
+            ". On Kubernetes, a query-frontend without a querier leaves its Service; reach it with:"
+                    + " kubectl port-forward deployment/RELEASE-query-frontend 3200";
+
     private final String base;
     private final Duration timeout;
     private final HttpRequest.Builder prototype = HttpRequest.newBuilder();
     private final HttpClient client;
+    private volatile Consumer<String> waitNotice;
 
     /**
      * A client.
@@ -158,6 +168,63 @@ public final class TempoApi implements AutoCloseable {
         }
     }
 
+    /** Tells the user, once, if a query is slow because its query-frontend has no querier. */
+    public void onWaitForQuerier(Consumer<String> notice) {
+        waitNotice = notice;
+    }
+
+    /**
+     * Requests {@code /status/cluster}.
+     *
+     * @throws CommandFailedException as {@link #get}
+     */
+    public Answer clusterStatus() throws CommandFailedException {
+        HttpResponse<byte[]> response;
+        try {
+            response = operatorPage("/status/cluster", timeout);
+        } catch (CommandFailedException e) {
+            throw new CommandFailedException(e.getMessage() + PORT_FORWARD, e);
+        }
+        return switch (response.statusCode()) {
+            case 200 -> answer(response);
+            case 404 -> throw new CommandFailedException(
+                    base + " has no /status/cluster: expected the HTTP port of a query-frontend"
+                            + " or a monolithic server, of a version after 0.11");
+            case 502, 503, 504 -> throw new CommandFailedException(refusal(response) + PORT_FORWARD);
+            default -> throw new CommandFailedException(refusal(response));
+        };
+    }
+
+    /** These pages are below a proxy's path, but not below {@code http_api_prefix}. */
+    private HttpResponse<byte[]> operatorPage(String path, Duration most) throws CommandFailedException {
+        URI below = URI.create(base + path);
+        HttpResponse<byte[]> response = exchange(prototype.copy().uri(below).build(), most, false);
+        return response.statusCode() == 404 && !below.getPath().equals(path)
+                ? exchange(prototype.copy().uri(below.resolve(path)).build(), most, false)
+                : response;
+    }
+
+    private void explainIfSlow(Future<?> pending) throws ExecutionException, InterruptedException {
+        Duration patience = Comparators.min(SLOW, timeout.dividedBy(2));
+        try {
+            pending.get(patience.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException slow) {
+            Consumer<String> notice = waitNotice;
+            if (notice != null && lacksQuerier(patience)) {
+                waitNotice = null;
+                notice.accept("waiting for a querier: none is connected to " + base + " (see tempo status)");
+            }
+        }
+    }
+
+    private boolean lacksQuerier(Duration most) {
+        try {
+            return text(operatorPage("/ready", most)).contains(NO_QUERIER);
+        } catch (CommandFailedException e) {
+            return false; // the query's own error will tell
+        }
+    }
+
     private Answer answer(HttpResponse<byte[]> response) {
         return new Answer(base, text(response), response.headers().firstValue(PARTIAL_HEADER));
     }
@@ -173,16 +240,24 @@ public final class TempoApi implements AutoCloseable {
 
     private HttpResponse<byte[]> exchange(HttpRequest.Builder builder, ApiRequest request)
             throws CommandFailedException {
-        HttpRequest sent = builder.uri(URI.create(base + request.target())).build();
+        return exchange(builder.uri(URI.create(base + request.target())).build(), timeout, true);
+    }
+
+    private HttpResponse<byte[]> exchange(HttpRequest sent, Duration most, boolean isQuery)
+            throws CommandFailedException {
+        long began = System.nanoTime();
         CompletableFuture<HttpResponse<byte[]>> pending =
                 client.sendAsync(sent, HttpResponse.BodyHandlers.ofByteArray());
         HttpResponse<byte[]> response;
         try {
-            response = pending.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            if (isQuery) {
+                explainIfSlow(pending);
+            }
+            response = pending.get(most.toNanos() - (System.nanoTime() - began), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             pending.cancel(true);
             throw new CommandFailedException(
-                    base + " did not respond within " + GoDuration.format(timeout));
+                    base + " did not respond within " + GoDuration.format(most));
         } catch (ExecutionException e) {
             throw new CommandFailedException(
                     "request to " + base + " failed: " + why(e.getCause()));

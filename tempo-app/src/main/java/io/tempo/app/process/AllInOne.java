@@ -77,6 +77,7 @@ final class AllInOne implements Composition {
         BackendWorker worker = BackendParts.worker(shell, store, scheduler, Duration.ZERO);
         shell.intake("backend-worker", worker);
         DiskWatch.add(shell);
+        shell.status().addPage(blocks);
         TempoTwoLog.warning(shell.loaded()).ifPresent(LoggerFactory.getLogger(TempoTwoLog.class)::warn);
         shell.addDownscaleHooks();
         intake = new Intake(shell);

@@ -32,7 +32,13 @@ final class BackendSchedulerProcess implements Composition {
                         true,
                         () -> scheduler != null && scheduler.isActive());
         scheduler = BackendParts.scheduler(shell, store, blocks, poller, recentSpans(shell, store));
-        shell.grpc(server -> SchedulerServer.register(server, scheduler, scheduler::isActive));
+        shell.grpc(
+                server ->
+                        SchedulerServer.register(
+                                server,
+                                scheduler,
+                                scheduler::isActive,
+                                scheduler::isLeaseRenewedByAnother));
         shell.listen();
         scheduler.start();
     }

@@ -29,6 +29,7 @@ final class BackendWorkerProcess implements Composition {
                 BackendParts.worker(
                         shell, store, scheduler, config.backendWorker().finishOnShutdownTimeout());
         shell.intake("backend-worker", worker, worker::unreadyReason);
+        shell.showNote(worker::waitingReason);
         worker.start();
     }
 }

@@ -121,6 +121,7 @@ distributor = new Distributor((tenant, batch) -> requests.pushOnce(tenant, batch
                         tenant -> shell.tenants().ingestionLimits(tenant, distributors),
                         config,
                         shell.metrics());
+        shell.status().countServices(distributor::serviceTotals);
         receivers = new Receivers(distributor, shell.gate(), bodies);
         shell.intake("distributor", receivers)
                 .start(config.receivers(), shell.config().multitenancyEnabled());

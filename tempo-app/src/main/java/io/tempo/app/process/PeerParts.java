@@ -128,6 +128,7 @@ final class PeerParts implements RecentParts {
                                 times.patience())
                         ::register);
         shell.page(PeersPage.of(peer, client));
+        shell.status().joinReplicas(directory.name(), peer::membership, client);
         bindMetrics();
     }
 

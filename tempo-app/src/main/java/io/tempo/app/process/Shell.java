@@ -73,6 +73,7 @@ final class Shell implements AutoCloseable {
     private final Listeners listeners;
     private final Readiness.Service server;
     private final Startup startup;
+    private final StatusPart status;
     private boolean listening;
     private IndexStore indexes;
     private StoredSize storedSize;
@@ -118,6 +119,7 @@ final class Shell implements AutoCloseable {
                         loaded.zeroConfig());
         server = readiness.service("server");
         startup = new Startup(readiness);
+        status = new StatusPart(this, readiness);
     }
 
     private void bindMetrics() {
@@ -186,6 +188,10 @@ final class Shell implements AutoCloseable {
         return storedSize;
     }
 
+    StatusPart status() {
+        return status;
+    }
+
     ProcessMemory memory() {
         return memory;
     }
@@ -246,6 +252,11 @@ final class Shell implements AutoCloseable {
     /** As {@link Readiness#showProblem}. */
     void showProblem(String name, Supplier<Optional<String>> problem) {
         readiness.showProblem(name, problem);
+    }
+
+    /** As {@link Readiness#showNote}. */
+    void showNote(Supplier<Optional<String>> note) {
+        readiness.showNote(note);
     }
 
     /** Reports that the stop leaves spans outside the store, so that the exit code is not 0. */
@@ -342,6 +353,7 @@ final class Shell implements AutoCloseable {
         parts.serving(server, listeners);
         memory.start();
         listeners.openHttp();
+        status.start();
         startup.run();
         // Only now: other processes take a refused connection to mean that nothing was stored.
         listeners.openGrpc();
@@ -407,6 +419,7 @@ final class Shell implements AutoCloseable {
                 Thread.currentThread().interrupt();
             }
         }
+        status.stop(hasStarted && !failure.isDone());
         // After a failed start, its reason is all that the user needs.
         parts.stop(hasStarted ? Level.INFO : Level.DEBUG);
         memory.close();

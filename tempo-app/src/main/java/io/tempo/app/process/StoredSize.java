@@ -1,13 +1,18 @@
 package io.tempo.app.process;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
 import io.tempo.app.ui.Settings;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.BlockList;
 
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
+import java.util.LongSummaryStatistics;
 import java.util.function.ToLongFunction;
 
 /** What the <i>Status</i> page says about the stored blocks. Thread-safe. */
@@ -27,6 +32,23 @@ final class StoredSize {
     /** Uses the sizes that a scheduler in this process holds against the limits. */
     void measureWith(ToLongFunction<BlockMeta> measured) {
         bytes = measured;
+    }
+
+    /** Writes the size of all tenants' blocks, and the retention of a tenant without overrides. */
+    void writeTotals(ObjectNode storage) {
+        LongSummaryStatistics all =
+                blocks.tenants().stream()
+                        .flatMap(tenant -> blocks.blocks(tenant).live().stream())
+                        .mapToLong(bytes)
+                        .summaryStatistics();
+        Duration retention =
+                shell.tenants().compactionPolicy(TenantId.SINGLE_TENANT).retention().blocks();
+        storage.put(
+                        "backend",
+                        shell.config().storage().trace().kind().name().toLowerCase(Locale.ROOT))
+                .put("bytes", all.getSum())
+                .put("blocks", all.getCount())
+                .put("retentionSeconds", retention.toSeconds());
     }
 
     Settings.Stored of(TenantId tenant, boolean readsAll) {

@@ -68,6 +68,9 @@ public final class Settings {
         if (isLocal && LocalUse.isLocalRequest(request)) {
             json.put("clear", true);
         }
+        if (config.target() != Target.ALL || config.peers().enabled()) {
+            json.put("mode", config.target() == Target.ALL ? "replicas" : "microservices");
+        }
         for (var link : ui().links()) {
             json.withArray("links").addObject().put("title", link.title()).put("url", link.url());
         }

@@ -7,6 +7,7 @@ import io.grpc.StatusRuntimeException;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
+import io.tempo.backend.job.StandbyException;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.GrpcClientConfig;
@@ -146,6 +147,7 @@ public final class SchedulerClient implements JobSource, AutoCloseable {
 
     private <T> T call(Function<BackendSchedulerBlockingStub, T> call) throws IOException {
         StatusRuntimeException failure = null;
+        boolean hasStandby = false;
         for (Endpoint host : hosts()) {
             BackendSchedulerBlockingStub scheduler =
                     channels.client(host, BackendSchedulerBlockingStub.class)
@@ -156,10 +158,14 @@ public final class SchedulerClient implements JobSource, AutoCloseable {
                 return answer;
             } catch (StatusRuntimeException e) {
                 failure = e;
+                hasStandby |= StandbyException.MESSAGE.equals(e.getStatus().getDescription());
                 if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
                     break; // the other addresses would fail the same way
                 }
             }
+        }
+        if (hasStandby && failure.getStatus().getCode() == Status.Code.UNAVAILABLE) {
+            throw new StandbyException();
         }
         String reason = failure == null ? "no address" : failure.getStatus().toString();
         throw new IOException("backend-scheduler " + address.authority() + ": " + reason, failure);

@@ -10,6 +10,7 @@ import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.JobSource;
+import io.tempo.backend.job.StandbyException;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockMetaJson;
 import io.tempo.core.server.Access;
@@ -32,10 +33,12 @@ public final class SchedulerServer {
 
     private final JobSource jobs;
     private final BooleanSupplier works;
+    private final BooleanSupplier anotherWorks;
 
-    private SchedulerServer(JobSource jobs, BooleanSupplier works) {
+    private SchedulerServer(JobSource jobs, BooleanSupplier works, BooleanSupplier anotherWorks) {
         this.jobs = jobs;
         this.works = works;
+        this.anotherWorks = anotherWorks;
     }
 
     /** A call to the scheduler. */
@@ -47,9 +50,14 @@ public final class SchedulerServer {
      * Adds the service to a server.
      *
      * @param works whether the scheduler is active; if not, workers try another one
+     * @param anotherWorks whether a standby sees another process renew the lease
      */
-    public static void register(ServerBuilder server, JobSource jobs, BooleanSupplier works) {
-        SchedulerServer calls = new SchedulerServer(jobs, works);
+    public static void register(
+            ServerBuilder server,
+            JobSource jobs,
+            BooleanSupplier works,
+            BooleanSupplier anotherWorks) {
+        SchedulerServer calls = new SchedulerServer(jobs, works, anotherWorks);
         // Without SubmitRedaction, which is for users and has another role.
         ServerServiceDefinition service =
                 ServerServiceDefinition.builder(BackendSchedulerGrpc.SERVICE_NAME)
@@ -133,7 +141,11 @@ public final class SchedulerServer {
         T message;
         try {
             if (!works.getAsBoolean()) {
-                throw new IOException("another backend-scheduler holds the lease");
+                throw anotherWorks.getAsBoolean()
+                        ? new StandbyException()
+                        : new IOException(
+                                "another backend-scheduler holds the lease, but was not seen to"
+                                    + " renew it");
             }
             message = answer.get();
         } catch (IOException e) {

@@ -162,6 +162,11 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
 
     // ---- the lease ----
 
+    /** As {@link SharedState#isRenewedByAnother}. */
+    public boolean isLeaseRenewedByAnother() {
+        return shared.isRenewedByAnother();
+    }
+
     /** Why the last attempt to take or renew the lease failed; empty if it did not. */
     public Optional<String> leaseProblem() {
         return leaseKeeper

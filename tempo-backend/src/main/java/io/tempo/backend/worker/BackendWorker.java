@@ -4,6 +4,7 @@ import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobKind;
 import io.tempo.backend.job.JobSource;
+import io.tempo.backend.job.StandbyException;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.files.FileFailure;
@@ -33,6 +34,8 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class BackendWorker implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackendWorker.class);
+
+    private static final String WAITING = "waiting for jobs: " + StandbyException.MESSAGE;
 
     /** Attempts to report a result; they take about an hour. */
     private static final int REPORTS = 360;
@@ -160,6 +163,12 @@ public final class BackendWorker implements AutoCloseable {
                 problem = "";
             }
             return job;
+        } catch (StandbyException e) {
+            if (!problem.equals(WAITING)) {
+                LOG.info(WAITING);
+                problem = WAITING;
+            }
+            return Optional.empty();
         } catch (IOException e) {
             WorkerMetrics metrics = rewriter.metrics();
             (e instanceof ProtocolException ? metrics.badJobs : metrics.callRetries).increment();
@@ -180,7 +189,12 @@ public final class BackendWorker implements AutoCloseable {
     /** The reason why the scheduler cannot be reached; empty if it can. */
     public Optional<String> unreadyReason() {
         String now = problem;
-        return now.isEmpty() ? Optional.empty() : Optional.of(now);
+        return now.isEmpty() || now.equals(WAITING) ? Optional.empty() : Optional.of(now);
+    }
+
+    /** Says so while the scheduler is a standby, which leaves the worker ready. */
+    public Optional<String> waitingReason() {
+        return Optional.of(problem).filter(WAITING::equals);
     }
 
     private BlockJobResult run(BlockJob job) {

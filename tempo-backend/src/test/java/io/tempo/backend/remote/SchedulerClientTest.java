@@ -83,7 +83,7 @@ class SchedulerClientTest {
     @BeforeEach
     void start() throws IOException {
         ServerBuilder builder = TestServers.builder();
-        SchedulerServer.register(builder, jobs, () -> works);
+        SchedulerServer.register(builder, jobs, () -> works, () -> false);
         server = builder.build();
         server.start().join();
         client =

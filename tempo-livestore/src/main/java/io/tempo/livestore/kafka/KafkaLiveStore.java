@@ -69,6 +69,9 @@ import java.util.function.Predicate;
  */
 public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
 
+    /** Begins the {@link #unreadyReason} of a live-store that has not caught up since its start. */
+    public static final String CATCHING_UP = "the live-store is not ready: ";
+
     private static final Logger LOG = LoggerFactory.getLogger(KafkaLiveStore.class);
 
     private static final Duration END = Duration.ofSeconds(20);
@@ -210,7 +213,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
                 owned.store()
                         .open(tenant, stored)
                         .orElseThrow(() -> new NotOwnedException(partition));
-        return new Opened(view, behind);
+        return new Opened(view, behind, owned.log().progress().isCutOff(clock.millis()));
     }
 
     @Override
@@ -227,7 +230,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
     public Optional<String> unreadyReason() {
         return thread.problem()
                 .or(watch::forbidden)
-                .or(() -> catchUp.missing().map(m -> "the live-store is not ready: " + m));
+                .or(() -> catchUp.missing().map(m -> CATCHING_UP + m));
     }
 
     /** What it reads and holds. */

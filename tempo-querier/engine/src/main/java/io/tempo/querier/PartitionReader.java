@@ -107,7 +107,8 @@ public final class PartitionReader {
             Duration lag = isTooOld(job.task(), views.lag()) ? views.lag() : Duration.ZERO;
             if (!lag.isZero()) {
                 lagged.increment();
-                unreadable.add(scope.name() + ": its live-store " + words(lag));
+                String cause = views.isCutOff() ? ", and gets no response from Kafka" : "";
+                unreadable.add(scope.name() + ": its live-store " + words(lag) + cause);
             }
             List<UUID> older =
                     views.parts().stream()

@@ -28,6 +28,7 @@ final class PartitionViews implements AutoCloseable {
     private final Set<UUID> sections = new HashSet<>();
     private final long openedNanos = System.nanoTime();
     private Duration lag = Duration.ZERO;
+    private boolean isCutOff;
 
     private PartitionViews() {}
 
@@ -63,6 +64,7 @@ final class PartitionViews implements AutoCloseable {
         views.add(opened.view());
         if (opened.lag().compareTo(lag) > 0) {
             lag = opened.lag();
+            isCutOff = opened.isCutOff();
         }
     }
 
@@ -74,6 +76,11 @@ final class PartitionViews implements AutoCloseable {
     /** The lag of the partition that is furthest behind. */
     Duration lag() {
         return lag;
+    }
+
+    /** Whether Kafka does not respond for the partition that is furthest behind. */
+    boolean isCutOff() {
+        return isCutOff;
     }
 
     /** As {@link RecentView#missing}. */

@@ -22,7 +22,7 @@ class AccessibilityTest {
         "?p=changes&against=rest, .call-tree",
         "?p=map, .calls",
         "?p=live&q=checkout, .found",
-        "?p=status, .state ~ .config pre"
+        "?p=status, .state ~ .config summary"
     })
     void pageIsAccessible(String view, String awaited, Browser browser, RunningTempo tempo) {
         browser.open(tempo.address("/ui/" + view));

@@ -236,8 +236,8 @@ class JourneyTest {
         try (RunningTempo peer = new RunningTempo(others, "peers: {enabled: true}");
                 var _ = browser.visit(peer.address("/"))) {
             browser.click(".top > a", "Status");
-            browser.see(".instances td", "this instance");
-            browser.see(".instances small", "log: local");
+            browser.see(".instances td", "ready");
+            browser.see(".paths", "1 instance");
         }
     }
 

@@ -73,6 +73,10 @@ final class RunningTempo implements AutoCloseable {
         return "http://localhost:" + process.httpPort() + path;
     }
 
+    int grpcPort() {
+        return process.grpcPort();
+    }
+
     String receiver() {
         return "http://localhost:" + process.otlpHttpPort() + "/v1/traces";
     }

@@ -222,6 +222,18 @@ final class AccessTest {
         awaitAnswer(second, "/ready", "nobody");
         sendAndFind(first, second);
         awaitAnswer(first, "/api/traces/" + TRACE, "reader");
+        Eventually.passes(
+                "both replicas report",
+                () ->
+                        assertThat(
+                                        call(
+                                                        first.httpPort(),
+                                                        HttpMethod.GET,
+                                                        "/status/cluster",
+                                                        "operator",
+                                                        "")
+                                                .contentUtf8())
+                                .contains(">" + second.httpPort() + "<"));
         for (TempoProcess peer : processes.values()) {
             assertThat(
                             call(peer.httpPort(), HttpMethod.GET, "/metrics", "nobody", "")

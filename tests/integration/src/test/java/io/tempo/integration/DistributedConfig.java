@@ -31,6 +31,8 @@ public final class DistributedConfig {
      */
     public DistributedConfig(Path folder, String kafka, S3TestServer s3, String bucket) {
         this.folder = folder;
+        // Status reports must not reach a developer's own server on the default port.
+        frontend("localhost:" + FixedPorts.next());
         environment.putAll(
                 Map.of(
                         "KAFKA_ADDRESS",

@@ -58,6 +58,12 @@ public final class ThreadInterceptors {
         Simulation.active().wake(task);
     }
 
+    /**
+     * Status reports are sent without waiting, so they would arrive in the midst of later steps.
+     */
+    @Intercepts(value = "io.tempo.app.process.StatusPart", member = "start")
+    public static void withoutStatusReports(Object part) {}
+
     /** A replica that was taken over closes the tasks of its former live-store, and goes on. */
     @Intercepts(value = PERIODIC, in = "io.tempo.livestore.LiveStore")
     public static void finish(PeriodicTask task) {

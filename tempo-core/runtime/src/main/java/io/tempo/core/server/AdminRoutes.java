@@ -122,7 +122,7 @@ public final class AdminRoutes {
     private HttpResponse ready() {
         Optional<String> reason = readiness.notReady();
         return reason.isEmpty()
-                ? PlainText.of(HttpStatus.OK, "ready\n")
+                ? PlainText.of(HttpStatus.OK, "ready\n" + readiness.note().map(note -> note + "\n").orElse(""))
                 : PlainText.of(HttpStatus.SERVICE_UNAVAILABLE, reason.get());
     }
 

@@ -1,5 +1,6 @@
 package io.tempo.core.server;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -14,6 +15,7 @@ public final class Readiness {
 
     private final List<Service> services = new CopyOnWriteArrayList<>();
     private final Map<String, Supplier<Optional<String>>> problems = new ConcurrentHashMap<>();
+    private volatile Supplier<Optional<String>> note = Optional::empty;
     private volatile boolean stopping;
     private volatile String activity = "";
 
@@ -107,6 +109,26 @@ public final class Readiness {
         Optional<String> current = problems.getOrDefault(service.name, Optional::empty).get();
         return (service.failure().isEmpty() ? current.orElse("") : service.failure())
                 .replaceAll("\\s+", " ");
+    }
+
+    /** What {@link #showProblem} shows now, each with the name of its service. */
+    public List<String> failingWork() {
+        List<String> all = new ArrayList<>();
+        problems.forEach((service, problem) -> problem.get().ifPresent(text -> all.add(service + ": " + text)));
+        return all;
+    }
+
+    /** Shows what the process waits for although it is ready. */
+    public void showNote(Supplier<Optional<String>> current) {
+        note = current;
+    }
+
+    public Optional<String> note() {
+        return note.get();
+    }
+
+    public boolean isStopping() {
+        return stopping;
     }
 
     public List<Service> services() {

@@ -39,8 +39,14 @@ public interface RecentPartitions {
      * @param view without the parts that are stored; to be closed
      * @param lag how old the newest record of the partition is that is not in it yet, at most; zero
      *     if it has all
+     * @param isCutOff whether Kafka does not respond for this partition
      */
-    record Opened(RecentView view, Duration lag) {}
+    record Opened(RecentView view, Duration lag, boolean isCutOff) {
+
+        public Opened(RecentView view, Duration lag) {
+            this(view, lag, false);
+        }
+    }
 
     /** The partition is not, or no more, one of this process'. */
     final class NotOwnedException extends Exception {

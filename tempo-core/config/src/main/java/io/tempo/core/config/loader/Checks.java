@@ -264,7 +264,9 @@ final class Checks {
         }
         if (backend.equals("local")
                 && values.isWrittenAt("storage.trace.backend")
-                && !text("target").equals("all")) {
+                && !text("target").equals("all")
+                // Components that listen only on loopback are all on one machine.
+                && !text("server.grpc_listen_address").matches("localhost|127\\.0\\.0\\.1")) {
             warn(
                     "storage.trace.backend",
                     "is local: only processes that share the directory see each other's blocks");

@@ -85,6 +85,11 @@ public final class ReadProgress {
         return Duration.ofMillis(since == NEVER ? now : Math.max(1, now - since));
     }
 
+    /** Whether Kafka has stopped telling where the log ends. */
+    public synchronized boolean isCutOff(long now) {
+        return end != NEVER && now - endAsked > FRESH_MILLIS;
+    }
+
     private boolean isFresh(long now) {
         return end != NEVER && Math.abs(now - endAsked) <= FRESH_MILLIS;
     }

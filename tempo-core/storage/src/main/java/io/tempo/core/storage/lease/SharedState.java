@@ -52,6 +52,9 @@ public final class SharedState {
     private JsonNode seenLease = MissingNode.getInstance();
     private long seenSince;
 
+    /** When another holder was last seen to be alive, by the monotonic clock. */
+    private volatile OptionalLong otherHolderAliveAt = OptionalLong.empty();
+
     /** The last one that was acquired here; null if there was none. */
     private Lease lease;
 
@@ -197,9 +200,20 @@ public final class SharedState {
         return acquired;
     }
 
+    /**
+     * Whether {@link #tryAcquire} has lately seen another process renew the lease, or hold its
+     * lock.
+     */
+    public boolean isRenewedByAnother() {
+        OptionalLong seen = otherHolderAliveAt;
+        return seen.isPresent()
+                && clocks.nanoTime().getAsLong() - seen.getAsLong() < SILENCE.toNanos() / 2;
+    }
+
     private Optional<Lease> acquireByLock(ProcessLocks locks) throws IOException {
         Optional<ProcessLocks.Held> lock = locks.tryLock(key);
         if (lock.isEmpty()) {
+            otherHolderAliveAt = OptionalLong.of(clocks.nanoTime().getAsLong());
             return Optional.empty();
         }
         Optional<Lease> taken = Optional.empty();
@@ -254,6 +268,10 @@ public final class SharedState {
         }
         long now = clocks.nanoTime().getAsLong();
         if (!found.lease().equals(seenLease)) {
+            // At first sight, the lease may be that of a crashed process.
+            if (!seenLease.isMissingNode()) {
+                otherHolderAliveAt = OptionalLong.of(now);
+            }
             seenLease = found.lease();
             seenSince = now;
         }

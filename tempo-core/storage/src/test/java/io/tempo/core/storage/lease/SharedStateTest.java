@@ -62,6 +62,20 @@ class SharedStateTest {
     }
 
     @Test
+    void aStandbyKnowsWhetherTheHolderRenews() throws IOException {
+        one.turn();
+        two.turn();
+        assertThat(two.shared.isRenewedByAnother()).isFalse();
+        pass(TURN);
+        one.turn();
+        two.turn();
+        assertThat(two.shared.isRenewedByAnother()).isTrue();
+        pass(TURN.multipliedBy(3));
+        assertThat(two.turn()).isFalse();
+        assertThat(two.shared.isRenewedByAnother()).isFalse();
+    }
+
+    @Test
     void whoGivesTheLeaseBackIsFollowedAtOnce() throws IOException {
         one.turn();
         one.act("a");

@@ -302,6 +302,7 @@ public final class JobQueue implements AutoCloseable {
         synchronized (this) {
             tooLate = closed;
             if (!tooLate) {
+                connection.name = name;
                 connection.key = unusedKey(name);
                 queriers.add(connection);
                 connection.setSlots(slots);
@@ -329,6 +330,11 @@ public final class JobQueue implements AutoCloseable {
         return new QuerierKeys(some.stream().mapToLong(querier -> querier.key).toArray());
     }
 
+    /** The names of the queriers that take jobs. */
+    public synchronized List<String> querierNames() {
+        return queriers.stream().filter(each -> each.slots > 0).map(each -> each.name).toList();
+    }
+
     /** The queriers that take jobs and have some features. */
     public synchronized QuerierKeys queriersWith(Set<JobFeature> features) {
         return keysOf(queriers.stream().filter(each -> each.slots > 0 && each.features.containsAll(features)).toList());
@@ -340,6 +346,7 @@ public final class JobQueue implements AutoCloseable {
         private final int waitingScans;
         private final Worker worker;
         private final Set<JobFeature> features;
+        private String name;
         private long key;
         private int slots;
         private int busy;

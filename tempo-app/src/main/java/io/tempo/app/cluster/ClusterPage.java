@@ -1,0 +1,206 @@
+package io.tempo.app.cluster;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import io.tempo.app.cluster.Instance.State;
+import io.tempo.app.clusterpb.InstanceReport;
+import io.tempo.app.clusterpb.ServiceRate;
+import io.tempo.app.clusterpb.Symptom;
+
+import java.time.Clock;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+
+/** The content of {@code /status/cluster}, as {@code docs/api/operations.md} describes it. */
+public final class ClusterPage {
+
+    private final ClusterView view;
+    private final List<Problem> problems;
+
+    private ClusterPage(ClusterView view, Instant now) {
+        this.view = view;
+        this.problems = Problems.of(view, now);
+    }
+
+    /**
+     * Evaluates the reports. Blocks for a few seconds if an instance has to be probed.
+     *
+     * @param seconds the clock of {@code reports}
+     */
+    public static ObjectNode of(
+            ReceivedReports reports,
+            UnreportedInstances others,
+            LongSupplier seconds,
+            Clock clock) {
+        List<Instance> unreported =
+                others.find(reports.view(seconds.getAsLong(), List.of()).instances());
+        return new ClusterPage(reports.view(seconds.getAsLong(), unreported), clock.instant())
+                .json();
+    }
+
+    private ObjectNode json() {
+        ObjectNode page = JsonNodeFactory.instance.objectNode();
+        Optional<String> unknown = Problems.unknown(view);
+        page.put(
+                "verdict",
+                problems.isEmpty() ? unknown.map(_ -> "unknown").orElse("healthy") : "degraded");
+        unknown.ifPresent(reason -> page.put("unknown", reason));
+        ArrayNode listed = page.putArray("problems");
+        for (Problem problem : problems) {
+            ObjectNode row =
+                    listed.addObject()
+                            .put("kind", problem.kind())
+                            .put("cause", problem.cause())
+                            .put("effect", problem.effect())
+                            .put("nextStep", problem.nextStep());
+            problem.components().forEach(row.putArray("components")::add);
+        }
+        ArrayNode hints = page.putArray("hints");
+        Problems.hints(view)
+                .forEach(
+                        (target, text) ->
+                                hints.addObject().put("target", target.text()).put("text", text));
+        ArrayNode components = page.putArray("components");
+        view.components().forEach(component -> write(component, components.addObject()));
+        if (view.components().equals(Component.MICROSERVICES)) {
+            boolean isDoubtful =
+                    view.instances().stream().anyMatch(one -> one.has(Symptom.Kind.KAFKA));
+            page.putObject("kafka")
+                    .put("state", isBlamed("kafka") ? "failing" : isDoubtful ? "unknown" : "ok");
+        }
+        page.putObject("storage").put("state", isBlamed("storage") ? "failing" : "ok");
+        ArrayNode instances = page.putArray("instances");
+        view.instances().forEach(instance -> write(instance, instances.addObject()));
+        writeServices(page.putArray("services"));
+        return page;
+    }
+
+    private boolean isBlamed(String component) {
+        return problems.stream().anyMatch(problem -> problem.components().contains(component));
+    }
+
+    private void write(Component component, ObjectNode row) {
+        List<Instance> running = view.running(component.target());
+        List<InstanceReport> reports =
+                running.stream()
+                        .filter(one -> one.state() == State.REPORTING)
+                        .map(Instance::report)
+                        .toList();
+        row.put("target", component.target().text())
+                .put("required", component.isRequired())
+                .put("state", state(component, running))
+                .put("instances", running.size())
+                .put("unit", component.unit());
+        if (!reports.isEmpty()) {
+            row.put(
+                    "perSecond",
+                    rounded(reports.stream().mapToDouble(InstanceReport::getThroughput).sum()));
+        }
+        reports.stream()
+                .filter(InstanceReport::hasLagSeconds)
+                .mapToDouble(InstanceReport::getLagSeconds)
+                .max()
+                .ifPresent(lag -> row.put("lagSeconds", Math.round(lag)));
+        running.stream()
+                .flatMapToLong(one -> one.lagRecords().stream())
+                .max()
+                .ifPresent(lag -> row.put("lagRecords", lag));
+    }
+
+    private String state(Component component, List<Instance> running) {
+        boolean isBlamed = isBlamed(component.target().text());
+        if (view.unknown().contains(component)) {
+            return "unknown";
+        }
+        if (running.isEmpty()) {
+            return component.isRequired() || isBlamed ? "missing" : "unused";
+        }
+        if (running.stream().noneMatch(one -> state(one).equals("ready"))) {
+            return state(running.getFirst());
+        }
+        return isBlamed ? "degraded" : "ok";
+    }
+
+    private static String state(Instance one) {
+        if (one.state() != State.REPORTING) {
+            return one.state().name().toLowerCase(Locale.ROOT);
+        }
+        if (one.report().getStarting()) {
+            return "starting";
+        }
+        return one.has(Symptom.Kind.UNREADY) ? "unready" : "ready";
+    }
+
+    private static void write(Instance one, ObjectNode row) {
+        InstanceReport report = one.report();
+        String reason =
+                switch (one.state()) {
+                    case REPORTING ->
+                            one.symptom(Symptom.Kind.UNREADY)
+                                    .map(Symptom::getDetail)
+                                    .orElse(report.getNote());
+                    case PRESENT -> "responds, but does not report";
+                    case LOST -> "silent for " + Problem.time(one.silentSeconds());
+                    case STOPPED -> "shut down " + Problem.time(one.silentSeconds()) + " ago";
+                };
+        row.put("target", one.target().text())
+                .put("instance", one.name())
+                .put("zone", report.getZone())
+                .put("version", report.getVersion())
+                .put("state", state(one))
+                .put("reason", reason);
+        one.lagRecords().ifPresent(lag -> row.put("lagRecords", lag));
+        if (one.state() == State.REPORTING) {
+            row.put("httpPort", report.getHttpPort())
+                    .put("uptimeSeconds", report.getUptimeSeconds())
+                    .put("cpuCores", rounded(report.getCpuCores()))
+                    .put("cpuLimitCores", report.getCpuLimitCores())
+                    .put("heapBytes", report.getHeapBytes())
+                    .put("heapLimitBytes", report.getHeapLimitBytes())
+                    .put("perSecond", rounded(report.getThroughput()))
+                    .put("unit", Component.of(one.target()).unit());
+            if (report.hasLagSeconds()) {
+                row.put("lagSeconds", Math.round(report.getLagSeconds()));
+            }
+        }
+    }
+
+    private void writeServices(ArrayNode rows) {
+        Map<List<String>, ServiceRate> sums = new LinkedHashMap<>();
+        for (Instance one : view.where(Instance::runs)) {
+            for (ServiceRate rate : one.report().getServicesList()) {
+                sums.merge(List.of(rate.getTenant(), rate.getService()), rate, ClusterPage::sum);
+            }
+        }
+        sums.values().stream()
+                .sorted(Comparator.comparingDouble(ServiceRate::getBytes).reversed())
+                .forEach(
+                        rate ->
+                                rows.addObject()
+                                        .put("tenant", rate.getTenant())
+                                        .put("service", rate.getService())
+                                        .put("spansPerSecond", rounded(rate.getSpans()))
+                                        .put("bytesPerSecond", rounded(rate.getBytes()))
+                                        .put("refusedPerSecond", rounded(rate.getRefusedSpans())));
+    }
+
+    private static ServiceRate sum(ServiceRate a, ServiceRate b) {
+        return a.toBuilder()
+                .setSpans(a.getSpans() + b.getSpans())
+                .setBytes(a.getBytes() + b.getBytes())
+                .setRefusedSpans(a.getRefusedSpans() + b.getRefusedSpans())
+                .build();
+    }
+
+    private static double rounded(double value) {
+        return Math.round(100 * value) / 100.0;
+    }
+}

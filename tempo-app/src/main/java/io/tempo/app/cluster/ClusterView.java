@@ -1,0 +1,44 @@
+package io.tempo.app.cluster;
+
+import io.tempo.core.config.Target;
+
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * All that the status is computed from.
+ *
+ * @param silentSeconds for each target that has ever reported, the time since its last report
+ * @param isOverLimit whether reports are being dropped
+ */
+record ClusterView(
+        List<Component> components,
+        List<Instance> instances,
+        Map<Target, Long> silentSeconds,
+        boolean isOverLimit) {
+
+    List<Instance> where(Predicate<Instance> test) {
+        return instances.stream().filter(test).toList();
+    }
+
+    List<Instance> running(Target target) {
+        return where(one -> one.target() == target && one.runs());
+    }
+
+    /** Whether a component has reported, and now has no instance. */
+    boolean isGone(Target target) {
+        return silentSeconds.containsKey(target) && running(target).isEmpty();
+    }
+
+    /** The required components of which nothing is known. */
+    List<Component> unknown() {
+        return components.stream()
+                .filter(
+                        one ->
+                                one.isRequired()
+                                        && !silentSeconds.containsKey(one.target())
+                                        && running(one.target()).isEmpty())
+                .toList();
+    }
+}

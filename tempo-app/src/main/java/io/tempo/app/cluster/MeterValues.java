@@ -1,0 +1,61 @@
+package io.tempo.app.cluster;
+
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+
+import java.util.Collection;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+
+/** Reads metrics by name, without visiting the registry's other meters. Thread-safe. */
+final class MeterValues {
+
+    private final MeterRegistry registry;
+    private final Map<String, Map<Meter.Id, Meter>> byName = new ConcurrentHashMap<>();
+
+    MeterValues(MeterRegistry registry) {
+        this.registry = registry;
+        registry.config()
+                .onMeterAdded(meter -> ifWatched(meter, all -> all.put(meter.getId(), meter)))
+                .onMeterRemoved(meter -> ifWatched(meter, all -> all.remove(meter.getId())));
+    }
+
+    private void ifWatched(Meter meter, Consumer<Map<Meter.Id, Meter>> change) {
+        Optional.ofNullable(byName.get(meter.getId().getName())).ifPresent(change);
+    }
+
+    /** The series of a metric. Only the first call for a name searches the registry. */
+    Collection<Meter> series(String name) {
+        if (!byName.containsKey(name)) {
+            Map<Meter.Id, Meter> found =
+                    byName.computeIfAbsent(name, _ -> new ConcurrentHashMap<>());
+            registry.find(name).meters().forEach(meter -> found.put(meter.getId(), meter));
+        }
+        return byName.get(name).values();
+    }
+
+    double sum(String name) {
+        double sum = 0;
+        for (Meter meter : series(name)) {
+            sum += value(meter);
+        }
+        return sum;
+    }
+
+    /** NaN without a series, so that each comparison with a threshold is false. */
+    double max(String name) {
+        double max = Double.NaN;
+        for (Meter meter : series(name)) {
+            double value = value(meter);
+            max = (Double.isNaN(max) || value > max) ? value : max;
+        }
+        return max;
+    }
+
+    /** The value of a gauge or counter, or the count of a timer. */
+    static double value(Meter meter) {
+        return meter.measure().iterator().next().getValue();
+    }
+}

@@ -1,0 +1,155 @@
+package io.tempo.app.cluster;
+
+import io.tempo.app.cluster.Instance.State;
+import io.tempo.app.clusterpb.InstanceReport;
+import io.tempo.core.config.Target;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
+
+/**
+ * The last report of each instance. Times are seconds of the receiver's monotonic clock.
+ * Thread-safe.
+ */
+public final class ReceivedReports {
+
+    static final int MAX_INSTANCES = 1000;
+
+    private static final long LOST_SECONDS = 20;
+    private static final long KEPT_SECONDS = 15 * 60;
+
+    private record Key(Target target, String name, int port) {}
+
+    private static final class Entry {
+        InstanceReport report;
+        long first;
+        long last;
+
+        /** The size of its component when it fell silent; 0 until it is lost. */
+        long formerCount;
+
+        boolean isReplaced;
+
+        State state(long now) {
+            if (report.getStopped()) {
+                return State.STOPPED;
+            }
+            return now - last > LOST_SECONDS ? State.LOST : State.REPORTING;
+        }
+
+        /** Instances that fail together have sent their last reports up to an interval apart. */
+        boolean ranAt(long time) {
+            long slack = report.getStopped() ? -1 : SelfCheck.INTERVAL.toSeconds() + 1;
+            return first <= time && time <= last + slack;
+        }
+    }
+
+    private final List<Component> components;
+    private final Map<Key, Entry> entries = new HashMap<>();
+    private final Map<Target, Long> lastReports = new EnumMap<>(Target.class);
+    private long overLimitUntil = Long.MIN_VALUE;
+
+    /** Creates the empty list of a query-frontend or a monolithic server. */
+    public ReceivedReports(Target receiver) {
+        components = Component.deployedWith(receiver);
+    }
+
+    /** Keeps a report; false if its target is not part of this deployment mode. */
+    public synchronized boolean add(InstanceReport report, long now) {
+        for (Component component : components) {
+            if (component.target().text().equals(report.getTarget())) {
+                put(
+                        new Key(component.target(), report.getInstance(), report.getHttpPort()),
+                        report,
+                        now);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void put(Key key, InstanceReport report, long now) {
+        lastReports.put(key.target, now);
+        Entry before = entries.get(key);
+        if (before == null
+                && entries.size() == MAX_INSTANCES
+                && !entries.values().removeIf(one -> one.isReplaced || one.report.getStopped())) {
+            overLimitUntil = now + LOST_SECONDS;
+            return;
+        }
+        Entry entry = new Entry();
+        entry.report = report;
+        entry.first = before == null || before.state(now) != State.REPORTING ? now : before.first;
+        entry.last = now;
+        entries.put(key, entry);
+    }
+
+    /**
+     * Forgets old instances, and notes which lost ones are replaced. Call it periodically, or a
+     * later scale-down would make them count as lost again.
+     */
+    public synchronized void expire(long now) {
+        entries.values().removeIf(entry -> now - entry.last > KEPT_SECONDS);
+        entries.forEach(
+                (key, entry) -> {
+                    if (entry.state(now) != State.LOST || entry.isReplaced) {
+                        return;
+                    }
+                    if (entry.formerCount == 0) {
+                        entry.formerCount = count(key.target, other -> other.ranAt(entry.last));
+                    }
+                    entry.isReplaced =
+                            count(key.target, other -> other.state(now) == State.REPORTING)
+                                    >= entry.formerCount;
+                });
+    }
+
+    private long count(Target target, Predicate<Entry> test) {
+        return entries.entrySet().stream()
+                .filter(one -> one.getKey().target == target && test.test(one.getValue()))
+                .count();
+    }
+
+    /**
+     * The instances at this moment.
+     *
+     * @param unreported as {@link UnreportedInstances#find}
+     */
+    synchronized ClusterView view(long now, List<Instance> unreported) {
+        expire(now);
+        List<Instance> all = new ArrayList<>(unreported);
+        entries.forEach(
+                (key, entry) -> {
+                    State state = entry.state(now);
+                    if (state == State.REPORTING
+                            || !(entry.isReplaced || isSucceeded(key, unreported))) {
+                        all.add(
+                                new Instance(
+                                        key.target,
+                                        state,
+                                        entry.report,
+                                        now - entry.last,
+                                        OptionalLong.empty()));
+                    }
+                });
+        all.sort(
+                Comparator.comparing(Instance::target)
+                        .thenComparing(Instance::name)
+                        .thenComparing(one -> one.report().getHttpPort()));
+        Map<Target, Long> silence = new EnumMap<>(Target.class);
+        lastReports.forEach((target, last) -> silence.put(target, now - last));
+        return new ClusterView(components, all, silence, now < overLimitUntil);
+    }
+
+    /** Whether an instance without reports has its name now, as after a downgrade. */
+    private static boolean isSucceeded(Key key, List<Instance> unreported) {
+        return unreported.stream()
+                .anyMatch(one -> one.target() == key.target && one.name().equals(key.name));
+    }
+}

@@ -1,0 +1,352 @@
+package io.tempo.app.cluster;
+
+import com.google.common.base.Ascii;
+
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.app.clusterpb.InstanceReport;
+import io.tempo.app.clusterpb.ServiceRate;
+import io.tempo.app.clusterpb.Symptom;
+import io.tempo.app.clusterpb.Symptom.Kind;
+import io.tempo.app.terminal.Quantity;
+import io.tempo.core.config.Target;
+import io.tempo.core.server.Readiness;
+import io.tempo.distributor.ServiceTotals;
+import io.tempo.livestore.kafka.KafkaLiveStore;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Builds the reports of a process from its readiness and metrics, without I/O. The thresholds are
+ * those of {@code monitoring/alerts.yaml}. Thread-safe.
+ */
+public final class SelfCheck {
+
+    /** The time between two reports. */
+    public static final Duration INTERVAL = Duration.ofSeconds(5);
+
+    private static final Duration RATE_WINDOW = Duration.ofMinutes(1);
+    private static final Duration LOSS_SHOWN = Duration.ofMinutes(15);
+    private static final int TOP_SERVICES = 20;
+    private static final int MAX_DETAIL_LENGTH = 400;
+    private static final double FULL = 0.85;
+    private static final List<String> LOSSES =
+            List.of(
+                    "tempo_block_builder_records_dropped_total",
+                            "tempo_distributor_records_dropped_total",
+                    "tempo_live_store_wal_damages_total", "tempo_peers_log_lost_objects_total");
+
+    /**
+     * What is read beside the metrics.
+     *
+     * @param cpuNanos the CPU time of the process so far
+     * @param cycle {@code block_builder.consume_cycle_duration}
+     */
+    public record Sources(
+            Readiness readiness,
+            Supplier<ServiceTotals> services,
+            LongSupplier cpuNanos,
+            Duration cycle) {}
+
+    /** The counters and the lag at some uptime. */
+    private record Sample(
+            Duration uptime,
+            long cpuNanos,
+            double work,
+            double refused,
+            double discarded,
+            double lagSeconds,
+            ServiceTotals services) {}
+
+    private final Component component;
+    private final MeterValues meters;
+    private final Sources sources;
+    private final Deque<Sample> window = new ArrayDeque<>();
+    private final Map<Kind, Duration> onsets = new EnumMap<>(Kind.class);
+    private final Map<String, LastIncrease> losses = new TreeMap<>();
+    private final LastIncrease bucketResponses = new LastIncrease();
+    private final LastIncrease bucketFailures = new LastIncrease();
+    private Sample lastWithoutKafka;
+    private Duration lastWithoutLag = Duration.ZERO;
+
+    /** When a counter was last seen to grow. */
+    private static final class LastIncrease {
+        private double value;
+        private Duration at;
+
+        /** The time since then; empty if it is still 0. */
+        Optional<Duration> age(double current, Duration now) {
+            if (current > value) {
+                at = now;
+            }
+            value = current;
+            return at == null ? Optional.empty() : Optional.of(now.minus(at));
+        }
+    }
+
+    /** Creates the check of a process whose uptime is zero. */
+    public SelfCheck(Target target, MeterRegistry metrics, Sources sources) {
+        this.component = Component.of(target);
+        this.meters = new MeterValues(metrics);
+        this.sources = sources;
+        window.add(
+                new Sample(
+                        Duration.ZERO,
+                        sources.cpuNanos.getAsLong(),
+                        0,
+                        0,
+                        0,
+                        0,
+                        ServiceTotals.NONE));
+        lastWithoutKafka = window.getFirst();
+        LOSSES.forEach(name -> losses.put(name, new LastIncrease()));
+    }
+
+    /**
+     * Returns a report without the instance's identity. Call it at least each {@link #INTERVAL}.
+     */
+    public synchronized InstanceReport.Builder report(Duration uptime) {
+        Sample previous = window.getLast();
+        Sample now = sample(uptime);
+        Sample old = window.getFirst();
+        double seconds = Math.max(1, uptime.minus(old.uptime).toMillis() / 1e3);
+        Runtime jvm = Runtime.getRuntime();
+        InstanceReport.Builder report =
+                InstanceReport.newBuilder()
+                        .setTarget(component.target().text())
+                        .setUptimeSeconds(uptime.toSeconds())
+                        .setCpuCores((now.cpuNanos - old.cpuNanos) / 1e9 / seconds)
+                        .setCpuLimitCores(jvm.availableProcessors())
+                        .setHeapBytes(jvm.totalMemory() - jvm.freeMemory())
+                        .setHeapLimitBytes(jvm.maxMemory())
+                        .setThroughput(Math.max(0, now.work - old.work) / seconds)
+                        .addAllServices(topServices(old.services, now.services, seconds));
+        if (!Double.isNaN(now.lagSeconds)) {
+            report.setLagSeconds(now.lagSeconds);
+        }
+
+        Map<Kind, String> found = new EnumMap<>(Kind.class);
+        checkReadiness(report, found);
+        checkBucket(uptime, report, found);
+        checkSpans(old, now, found);
+        checkLag(previous, now, found);
+        checkSpace(found);
+        checkCapacity(report, found);
+        onsets.keySet().retainAll(found.keySet());
+        found.forEach(
+                (kind, detail) ->
+                        report.addSymptoms(
+                                Symptom.newBuilder()
+                                        .setKind(kind)
+                                        .setSeconds(
+                                                uptime.minus(
+                                                                onsets.computeIfAbsent(
+                                                                        kind, _ -> uptime))
+                                                        .toSeconds())
+                                        .setDetail(
+                                                Ascii.truncate(
+                                                        detail.strip().replaceAll("\\s+", " "),
+                                                        MAX_DETAIL_LENGTH,
+                                                        "…"))));
+        return report;
+    }
+
+    private Sample sample(Duration uptime) {
+        Sample now =
+                new Sample(
+                        uptime,
+                        sources.cpuNanos.getAsLong(),
+                        meters.sum(component.counter()),
+                        meters.sum("tempo_receiver_refused_spans"),
+                        meters.sum("tempo_discarded_spans_total"),
+                        meters.max("tempo_ingest_group_partition_lag_seconds"),
+                        sources.services.get());
+        // Requests for the page cause further reports, which must not make the window grow.
+        if (uptime.minus(window.getLast().uptime).compareTo(INTERVAL) >= 0) {
+            window.add(now);
+        }
+        while (uptime.minus(window.getFirst().uptime).toSeconds() > RATE_WINDOW.toSeconds()) {
+            window.removeFirst();
+        }
+        return now;
+    }
+
+    private static List<ServiceRate> topServices(
+            ServiceTotals old, ServiceTotals now, double seconds) {
+        if (old.spans() == now.spans() && old.refusedSpans() == now.refusedSpans()) {
+            return List.of();
+        }
+        List<ServiceRate> rates = new ArrayList<>();
+        now.services()
+                .forEach(
+                        (service, counts) -> {
+                            ServiceTotals.Counts added =
+                                    counts.since(
+                                            old.services()
+                                                    .getOrDefault(
+                                                            service, ServiceTotals.Counts.ZERO));
+                            if (!added.equals(ServiceTotals.Counts.ZERO)) {
+                                rates.add(
+                                        ServiceRate.newBuilder()
+                                                .setTenant(service.tenant())
+                                                .setService(service.name())
+                                                .setSpans(added.spans() / seconds)
+                                                .setBytes(added.bytes() / seconds)
+                                                .setRefusedSpans(added.refusedSpans() / seconds)
+                                                .build());
+                            }
+                        });
+        rates.sort(Comparator.comparingDouble(ServiceRate::getBytes).reversed());
+        return rates.subList(0, Math.min(TOP_SERVICES, rates.size()));
+    }
+
+    private void checkReadiness(InstanceReport.Builder report, Map<Kind, String> found) {
+        Readiness readiness = sources.readiness;
+        String unready = readiness.notReady().orElse("");
+        if (!unready.isEmpty()) {
+            found.put(Kind.UNREADY, unready);
+            // A long shutdown_delay is no problem.
+            report.setStopped(readiness.isStopping());
+            report.setStarting(
+                    unready.startsWith(KafkaLiveStore.CATCHING_UP)
+                            || readiness.services().stream()
+                                    .anyMatch(part -> part.state() == Readiness.State.STARTING));
+        }
+        readiness.note().ifPresent(report::setNote);
+        if (meters.max("tempo_ingest_kafka_up") == 0) {
+            found.put(Kind.KAFKA, "");
+        }
+        List<String> failing = readiness.failingWork();
+        if (!failing.isEmpty()) {
+            found.put(Kind.FAILING_TASK, String.join("; ", failing));
+        }
+    }
+
+    private void checkBucket(
+            Duration uptime, InstanceReport.Builder report, Map<Kind, String> found) {
+        double responses = 0;
+        double failures = meters.sum("tempodb_backend_request_failures");
+        for (Meter requests : meters.series("tempodb_backend_request_duration_seconds")) {
+            int status = Integer.parseInt(requests.getId().getTag("status_code"));
+            if (status == 401 || status == 403) {
+                failures += MeterValues.value(requests);
+            } else if (status < 429) {
+                responses += MeterValues.value(requests);
+            }
+        }
+        Optional<Duration> responded = bucketResponses.age(responses, uptime);
+        Optional<Duration> failed = bucketFailures.age(failures, uptime);
+        responded.ifPresent(age -> report.setSecondsSinceBucketResponse(age.toSeconds()));
+        if (failed.isPresent()
+                && (responded.isEmpty() || failed.get().compareTo(responded.get()) < 0)) {
+            found.put(Kind.BUCKET, "");
+            report.setSecondsSinceBucketFailure(failed.get().toSeconds());
+        }
+    }
+
+    private void checkSpans(Sample oldest, Sample now, Map<Kind, String> found) {
+        if (found.containsKey(Kind.KAFKA)) {
+            lastWithoutKafka = now;
+        }
+        // The refusals of an outage must not become a second problem when it ends.
+        Sample old =
+                lastWithoutKafka.uptime.compareTo(oldest.uptime) > 0 ? lastWithoutKafka : oldest;
+        double refused = now.refused - old.refused;
+        if (now.discarded > old.discarded
+                || (refused > 0 && refused > 0.01 * (refused + now.work - old.work))) {
+            found.put(
+                    Kind.REFUSED_SPANS,
+                    refused > 0
+                            ? now.services.lastRefusal()
+                            : "tempo_discarded_spans_total has the tenant and the reason");
+        }
+        losses.forEach(
+                (name, loss) -> {
+                    if (loss.age(meters.sum(name), now.uptime)
+                                    .orElse(LOSS_SHOWN)
+                                    .compareTo(LOSS_SHOWN)
+                            < 0) {
+                        found.put(Kind.LOST_SPANS, name + " is " + Math.round(loss.value));
+                    }
+                });
+    }
+
+    private void checkLag(Sample previous, Sample now, Map<Kind, String> found) {
+        boolean lags =
+                (component.target() == Target.LIVE_STORE && now.lagSeconds > 60)
+                        || (component.target() == Target.BLOCK_BUILDER && now.lagSeconds > 900);
+        if (!lags) {
+            lastWithoutLag = now.uptime;
+        } else if (now.lagSeconds >= previous.lagSeconds
+                || now.uptime.minus(lastWithoutLag).toMinutes() >= 10) {
+            // A reader that catches up, after its start or with new partitions, gets ten minutes.
+            found.put(Kind.LAG, Problem.time((long) now.lagSeconds) + " behind");
+        }
+        double unstored = meters.max("tempo_live_store_unstored_age_seconds");
+        if (unstored > 1800) {
+            found.put(Kind.UNSTORED_SPANS, "the oldest for " + Problem.time((long) unstored));
+        }
+    }
+
+    private void checkSpace(Map<Kind, String> found) {
+        double memory =
+                meters.max("tempo_live_store_memory_bytes")
+                        / meters.max("tempo_live_store_memory_limit_bytes");
+        if (memory > FULL) {
+            found.put(Kind.MEMORY, Math.round(100 * memory) + "% used");
+        }
+        double disk = meters.max("tempo_disk_used_ratio");
+        if (disk > FULL) {
+            found.put(Kind.DISK, Math.round(100 * disk) + "% used");
+        }
+        long held = Math.round(meters.sum("tempodb_retention_held_blocks"));
+        if (held > 0) {
+            found.put(
+                    Kind.PENDING_DELETION,
+                    Quantity.count(held, "block")
+                            + " within "
+                            + Problem.time(
+                                    (long) meters.max("tempodb_retention_held_remaining_seconds")));
+        }
+    }
+
+    /** The column "Scale it when" of {@code docs/kafka.md}. */
+    private void checkCapacity(InstanceReport.Builder report, Map<Kind, String> found) {
+        String busy =
+                report.getCpuCores() > FULL * report.getCpuLimitCores()
+                        ? "its CPU is saturated"
+                        : "";
+        String reason =
+                switch (component.target()) {
+                    case ALL, DISTRIBUTOR, QUERIER -> busy;
+                    case LIVE_STORE -> found.containsKey(Kind.MEMORY) ? "its memory is full" : busy;
+                    case BLOCK_BUILDER ->
+                            report.getLagSeconds() > 2.0 * sources.cycle.toSeconds()
+                                    ? "its lag stays above two cycles"
+                                    : "";
+                    case METRICS_GENERATOR ->
+                            report.getLagSeconds() > 20 ? "its lag exceeds 20 s" : "";
+                    case QUERY_FRONTEND, BACKEND_SCHEDULER, BACKEND_WORKER -> "";
+                };
+        if (!reason.isEmpty()) {
+            found.put(Kind.AT_CAPACITY, reason);
+        }
+        if (meters.max("tempo_query_frontend_waiting_jobs") > 0) {
+            found.put(Kind.QUEUED_JOBS, "jobs keep waiting for a querier");
+        }
+        if (meters.max("tempodb_compaction_outstanding_blocks") > 250) {
+            found.put(Kind.COMPACTION_BACKLOG, "over 250 blocks of a tenant wait for compaction");
+        }
+    }
+}

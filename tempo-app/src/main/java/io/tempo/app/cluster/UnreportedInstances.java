@@ -1,0 +1,11 @@
+package io.tempo.app.cluster;
+
+import java.util.List;
+
+/** Finds the instances that do not report, such as those of version 0.11. Thread-safe. */
+@FunctionalInterface
+public interface UnreportedInstances {
+
+    /** Returns those beyond the ones that are known from reports; may block for a few seconds. */
+    List<Instance> find(List<Instance> known);
+}

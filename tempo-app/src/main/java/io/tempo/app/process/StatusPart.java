@@ -1,0 +1,199 @@
+package io.tempo.app.process;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.sun.management.OperatingSystemMXBean;
+
+import io.tempo.app.cluster.ClusterPage;
+import io.tempo.app.cluster.FrontendAddresses;
+import io.tempo.app.cluster.Probes;
+import io.tempo.app.cluster.ReceivedReports;
+import io.tempo.app.cluster.ReportSender;
+import io.tempo.app.cluster.ReportService;
+import io.tempo.app.cluster.SelfCheck;
+import io.tempo.app.cluster.UnreportedInstances;
+import io.tempo.app.clusterpb.InstanceReport;
+import io.tempo.app.clusterpb.ReportsGrpc;
+import io.tempo.core.config.Config;
+import io.tempo.core.config.QuerierConfig;
+import io.tempo.core.config.Target;
+import io.tempo.core.config.schema.HostName;
+import io.tempo.core.peers.MembershipSnapshot;
+import io.tempo.core.peers.remote.PeerClient;
+import io.tempo.core.server.BuildInfo;
+import io.tempo.core.server.Readiness;
+import io.tempo.core.server.StatusPage;
+import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.tasks.PeriodicTask;
+import io.tempo.distributor.ServiceTotals;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * A process's share in {@code /status/cluster}: all report, and those with the query API serve the
+ * page. It is set up before {@link Shell#listen}, and has no effect on readiness.
+ */
+final class StatusPart {
+
+    private static final Logger LOG = LoggerFactory.getLogger(StatusPart.class);
+
+    private final Shell shell;
+    private final long beganNanos = System.nanoTime();
+    private final SelfCheck check;
+    private final ReceivedReports received;
+    private final PeriodicTask task;
+    private volatile Supplier<ServiceTotals> services = () -> ServiceTotals.NONE;
+    private String name;
+    private UnreportedInstances unreported = _ -> List.of();
+    private Optional<ReportService> service = Optional.empty();
+    private Optional<ReportSender<?>> sender = Optional.empty();
+    private Optional<FrontendAddresses> frontends = Optional.empty();
+    private boolean isStarted;
+
+    StatusPart(Shell shell, Readiness readiness) {
+        this.shell = shell;
+        Config config = shell.config();
+        OperatingSystemMXBean system =
+                (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
+        check =
+                new SelfCheck(
+                        config.target(),
+                        shell.metrics(),
+                        new SelfCheck.Sources(
+                                readiness,
+                                () -> services.get(),
+                                system::getProcessCpuTime,
+                                config.blockBuilder().consumeCycleDuration()));
+        received = new ReceivedReports(config.target());
+        task =
+                new PeriodicTask(
+                        "status-report",
+                        "the status report failed",
+                        shell.metrics(),
+                        this::publish);
+        String id =
+                switch (config.target()) {
+                    case LIVE_STORE -> config.liveStore().ring().instanceId();
+                    case BLOCK_BUILDER -> config.blockBuilder().instanceId();
+                    case METRICS_GENERATOR -> config.metricsGenerator().instanceId();
+                    case QUERIER -> config.querier().frontendWorker().id();
+                    case ALL, DISTRIBUTOR, QUERY_FRONTEND, BACKEND_SCHEDULER, BACKEND_WORKER -> "";
+                };
+        name = id.isEmpty() ? HostName.get() : id;
+    }
+
+    /** Adds a distributor's counts to the reports; at any time. */
+    void countServices(Supplier<ServiceTotals> totals) {
+        services = totals;
+    }
+
+    /** Accepts the reports of other processes. */
+    void receive(UnreportedInstances others) {
+        unreported = others;
+        service = Optional.of(new ReportService(report -> received.add(report, seconds())));
+        shell.grpc(service.get()::register);
+    }
+
+    /** Exchanges reports with the other replicas. */
+    void joinReplicas(String ownName, Supplier<MembershipSnapshot> membership, PeerClient client) {
+        name = ownName;
+        receive(Probes.ofReplicas(membership, client));
+        sender =
+                Optional.of(
+                        new ReportSender<>(
+                                () ->
+                                        membership.get().active().stream()
+                                                .filter(member -> !member.name().equals(name))
+                                                .toList(),
+                                member -> client.stub(member, ReportsGrpc.ReportsStub.class)));
+    }
+
+    void addPage(BlockList blocks) {
+        StoredSize size = shell.storedSize(blocks);
+        String monolithic = shell.config().peers().enabled() ? "replicas" : "monolithic";
+        shell.page(
+                new StatusPage(
+                        "/status/cluster",
+                        "Instances and problems",
+                        () -> {
+                            received.add(report().build(), seconds());
+                            ObjectNode page =
+                                    ClusterPage.of(
+                                            received, unreported, this::seconds, shell.clock());
+                            size.writeTotals(page.withObjectProperty("storage"));
+                            return page.put(
+                                    "mode",
+                                    shell.config().target() == Target.ALL
+                                            ? monolithic
+                                            : "microservices");
+                        }));
+    }
+
+    /** Begins to report, once the HTTP port is known. */
+    void start() {
+        QuerierConfig.FrontendWorker worker = shell.config().querier().frontendWorker();
+        if (shell.config().target() != Target.ALL && !worker.frontendAddress().isBlank()) {
+            try {
+                frontends =
+                        Optional.of(
+                                new FrontendAddresses(
+                                        worker,
+                                        shell.internalToken(),
+                                        shell.metrics(),
+                                        task::wake));
+                sender = frontends.map(FrontendAddresses::sender);
+            } catch (IOException | IllegalArgumentException e) {
+                // A shared file may name certificates that only queriers have. A querier itself
+                // fails to start with this error.
+                if (shell.config().target() != Target.QUERIER) {
+                    LOG.warn("/status/cluster will lack this instance: {}", e.getMessage());
+                }
+            }
+        }
+        isStarted = true;
+        task.start(SelfCheck.INTERVAL);
+    }
+
+    private void publish() {
+        InstanceReport report = report().build();
+        received.add(report, seconds());
+        received.expire(seconds());
+        sender.ifPresent(to -> to.send(report));
+    }
+
+    private InstanceReport.Builder report() {
+        Config config = shell.config();
+        String zone =
+                config.target() == Target.LIVE_STORE
+                        ? config.liveStore().ring().instanceZone()
+                        : "";
+        return check.report(Duration.ofNanos(System.nanoTime() - beganNanos))
+                .setInstance(name)
+                .setHttpPort(shell.httpPort())
+                .setZone(zone.isEmpty() ? config.ingest().kafka().clientRack() : zone)
+                .setVersion(BuildInfo.current().version());
+    }
+
+    private long seconds() {
+        return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - beganNanos);
+    }
+
+    /** Ends the reports. Without an orderly end, the others will list this instance as lost. */
+    void stop(boolean inOrder) {
+        task.close();
+        if (isStarted) {
+            sender.filter(_ -> inOrder).ifPresent(to -> to.send(report().build()));
+            sender.ifPresent(ReportSender::close);
+            frontends.ifPresent(FrontendAddresses::close);
+        }
+        service.ifPresent(ReportService::close);
+    }
+}

@@ -1,0 +1,426 @@
+package io.tempo.app.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.tempo.app.clusterpb.InstanceReport;
+import io.tempo.core.config.Target;
+import io.tempo.core.server.Readiness;
+import io.tempo.distributor.ServiceTotals;
+import io.tempo.livestore.kafka.KafkaLiveStore;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** From the metrics of each process to the page, in simulated time. */
+class ClusterRulesTest {
+
+    private static final String LAG = "tempo_ingest_group_partition_lag_seconds";
+    private static final String KAFKA_UP = "tempo_ingest_kafka_up";
+    private static final String BUCKET_FAILURES = "tempodb_backend_request_failures";
+
+    private final Map<String, Node> nodes = new LinkedHashMap<>();
+    private final List<Instance> unreported = new ArrayList<>();
+    private ReceivedReports received = new ReceivedReports(Target.QUERY_FRONTEND);
+    private long now;
+
+    private final class Node {
+        final MeterRegistry metrics = new SimpleMeterRegistry();
+        final Map<String, Double> values = new HashMap<>();
+        final Readiness readiness = new Readiness();
+        final long began = now;
+        final String name;
+        final SelfCheck check;
+        String unready;
+        ServiceTotals services = ServiceTotals.NONE;
+        long cpuNanos;
+
+        Node(Target target, String name) {
+            this.name = name;
+            readiness
+                    .service("part", () -> Optional.ofNullable(unready))
+                    .set(Readiness.State.RUNNING);
+            check =
+                    new SelfCheck(
+                            target,
+                            metrics,
+                            new SelfCheck.Sources(
+                                    readiness,
+                                    () -> services,
+                                    () -> cpuNanos,
+                                    Duration.ofMinutes(5)));
+        }
+
+        void set(String metric, double value) {
+            if (values.put(metric, value) == null) {
+                Gauge.builder(metric, () -> values.get(metric)).register(metrics);
+            }
+        }
+
+        void add(String metric, double value) {
+            set(metric, values.getOrDefault(metric, 0.0) + value);
+        }
+
+        void bucketResponds(int status) {
+            metrics.timer("tempodb_backend_request_duration_seconds", "status_code", "" + status)
+                    .record(Duration.ZERO);
+        }
+
+        void report() {
+            received.add(
+                    check.report(Duration.ofSeconds(now - began)).setInstance(name).build(), now);
+        }
+    }
+
+    static List<Target> required() {
+        return Component.MICROSERVICES.stream()
+                .filter(Component::isRequired)
+                .map(Component::target)
+                .toList();
+    }
+
+    @BeforeEach
+    void startCluster() {
+        required().forEach(target -> start(target, target.text()));
+        pass(60);
+    }
+
+    private Node start(Target target, String name) {
+        nodes.put(name, new Node(target, name));
+        return nodes.get(name);
+    }
+
+    private void stop(String name) {
+        nodes.get(name).readiness.stopping();
+        nodes.remove(name).report();
+    }
+
+    private void pass(int seconds) {
+        pass(seconds, () -> {});
+    }
+
+    private void pass(int seconds, Runnable eachStep) {
+        for (long end = now + seconds; now < end; ) {
+            now += 5;
+            eachStep.run();
+            nodes.values().forEach(Node::report);
+            received.expire(now);
+        }
+    }
+
+    private void staysHealthy(int seconds) {
+        pass(seconds, () -> assertThat(verdict()).as("%s", page()).isEqualTo("healthy"));
+    }
+
+    private JsonNode page() {
+        return ClusterPage.of(
+                received,
+                _ -> unreported,
+                () -> now,
+                Clock.fixed(Instant.parse("2026-01-01T04:32:10Z"), ZoneOffset.UTC));
+    }
+
+    private String verdict() {
+        return page().path("verdict").asText();
+    }
+
+    private List<String> problems(String field) {
+        return page().path("problems").findValuesAsText(field);
+    }
+
+    @Test
+    void anIdleClusterWithoutMetricsGeneratorsIsHealthy() {
+        start(Target.METRICS_GENERATOR, "generator");
+        staysHealthy(60);
+        stop("generator");
+        staysHealthy(1200);
+        assertThat(page().path("instances")).hasSize(7);
+        assertThat(page().path("hints")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @MethodSource("required")
+    void aStoppedComponentIsMissingAfterAMinuteAndForAsLongAsItIsAway(Target target) {
+        stop(target.text());
+        staysHealthy(55);
+        pass(5);
+        assertThat(problems("cause"))
+                .containsExactly("No " + target.text() + " has reported for 60 s.");
+        pass(3600);
+        assertThat(problems("kind")).containsExactly("missing");
+        start(target, "next").report();
+        staysHealthy(30);
+    }
+
+    @ParameterizedTest
+    @MethodSource("required")
+    void aKilledComponentIsFirstLostAndThenMissing(Target target) {
+        nodes.remove(target.text());
+        staysHealthy(20);
+        pass(5);
+        assertThat(problems("cause"))
+                .containsExactly("Lost " + target.text() + ": silent for 25 s.");
+        assertThat(problems("effect")).containsExactly(Component.of(target).loss());
+        pass(35);
+        assertThat(problems("kind")).containsExactly("missing");
+        start(target, "next").report();
+        staysHealthy(30);
+    }
+
+    @Test
+    void lostInstancesAreOneProblemUntilTheFormerCountIsBack() {
+        List.of("a", "b").forEach(name -> start(Target.QUERIER, name));
+        pass(10);
+        nodes.remove("a");
+        pass(5);
+        nodes.remove("b");
+        pass(30);
+        assertThat(problems("cause"))
+                .containsExactly("Lost querier a, querier b: silent for 30 s.");
+        start(Target.QUERIER, "a").report();
+        assertThat(problems("cause")).containsExactly("Lost querier b: silent for 30 s.");
+        start(Target.QUERIER, "c");
+        pass(5);
+        stop("c");
+        staysHealthy(120);
+    }
+
+    @Test
+    void aLostInstanceIsForgottenAfterFifteenMinutes() {
+        start(Target.QUERIER, "second").report();
+        nodes.remove("second");
+        pass(900);
+        assertThat(problems("kind")).containsExactly("lost");
+        staysHealthy(10);
+    }
+
+    @Test
+    void aRollingRestartWithNewNamesAndAScaleDownAreNoProblem() {
+        for (Target target : required()) {
+            Node next = start(target, "new " + target);
+            start(target, "surplus " + target);
+            next.unready = "connecting";
+            next.set(KAFKA_UP, 0);
+            staysHealthy(25);
+            next.unready = null;
+            next.set(KAFKA_UP, 1);
+            stop(target.text());
+        }
+        required().forEach(target -> stop("surplus " + target));
+        staysHealthy(120);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLiveStoreThatCatchesUpIsNoProblem(boolean isReady) {
+        Node store = start(Target.LIVE_STORE, "live-store");
+        store.unready = isReady ? null : KafkaLiveStore.CATCHING_UP + "unread records";
+        for (int lag = 1200; lag >= 0; lag -= 20) {
+            store.set(LAG, lag);
+            staysHealthy(5);
+        }
+    }
+
+    @Test
+    void aNewFrontendHasNoProblemsAndKnowsOnlyWhatReportsOrResponds() {
+        received = new ReceivedReports(Target.QUERY_FRONTEND);
+        List.of("distributor", "live-store").forEach(nodes::remove);
+        unreported.add(Instance.present(Target.LIVE_STORE, "old", "", OptionalLong.of(7)));
+        pass(1200, () -> assertThat(verdict()).isEqualTo("unknown"));
+        assertThat(page().path("unknown").asText())
+                .contains("from: distributor.", "down", "0.11", "frontend_address");
+        assertThat(page().path("instances").findValuesAsText("lagRecords")).containsExactly("7");
+    }
+
+    @Test
+    void aQuerierThatComesBackWithoutReportsIsNotLost() {
+        nodes.remove("querier");
+        unreported.add(Instance.present(Target.QUERIER, "querier", "", OptionalLong.empty()));
+        staysHealthy(120);
+    }
+
+    @Test
+    void aKafkaOutageIsOneProblem() {
+        for (String name : List.of("distributor", "live-store", "block-builder")) {
+            nodes.get(name).set(KAFKA_UP, 0);
+            nodes.get(name).unready = "no broker";
+        }
+        Runnable outage =
+                () -> {
+                    nodes.get("distributor").add("tempo_receiver_refused_spans", 10);
+                    nodes.get("live-store").add(LAG, 5);
+                    nodes.get("block-builder").add(LAG, 5);
+                };
+        pass(60, outage);
+        assertThat(problems("cause")).containsExactly("Kafka has not responded for 55 s.");
+        assertThat(problems("effect"))
+                .containsExactly("Spans are refused, and results end at 04:31:10 UTC.");
+        pass(1800, outage);
+        assertThat(problems("kind")).containsExactly("kafka");
+        assertThat(page().path("hints")).isEmpty();
+
+        for (Node node : nodes.values()) {
+            node.set(KAFKA_UP, 1);
+            node.set(LAG, 0);
+            node.unready = null;
+        }
+        pass(5);
+        staysHealthy(90);
+    }
+
+    @Test
+    void oneInstanceWithoutKafkaIsNamed() {
+        nodes.get("querier").set(KAFKA_UP, 0);
+        pass(15);
+        assertThat(problems("cause"))
+                .containsExactly("Kafka has not responded to querier for 10 s.");
+    }
+
+    @Test
+    void aBucketOutageIsOneProblemAndEndsAlsoForAnIdleQuerier() {
+        Node scheduler = nodes.get("backend-scheduler");
+        nodes.get("querier").add(BUCKET_FAILURES, 1);
+        scheduler.unready = "cannot use its lease";
+        nodes.get("backend-worker").unready = "no scheduler";
+        pass(120, () -> scheduler.bucketResponds(403));
+        assertThat(problems("cause"))
+                .containsExactly("Requests to the bucket fail on querier, backend-scheduler.");
+        nodes.values().forEach(node -> node.unready = null);
+        pass(5, () -> scheduler.bucketResponds(200));
+        staysHealthy(60);
+    }
+
+    @Test
+    void aFailedRequestAmongGoodOnesIsNoBucketOutage() {
+        nodes.get("querier").add(BUCKET_FAILURES, 1);
+        nodes.get("querier").bucketResponds(404);
+        staysHealthy(60);
+    }
+
+    @Test
+    void anInstanceIsAProblemOnceItIsUnreadyForThirtySeconds() {
+        nodes.get("block-builder").unready = "a reason";
+        staysHealthy(35);
+        assertThat(problems("cause"))
+                .containsExactly("Not ready for 30 s: block-builder (a reason).");
+    }
+
+    @Test
+    void anUnreadyFrontendIsBlamedOnItsMissingQueriers() {
+        stop("querier");
+        nodes.get("query-frontend").unready = "no querier is connected";
+        pass(35);
+        assertThat(problems("cause")).containsExactly("No querier has reported for 35 s.");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "live-store, " + LAG + ", 60, 65, lag",
+        "block-builder, " + LAG + ", 900, 65, lag",
+        "live-store, tempo_live_store_unstored_age_seconds, 1800, 305, unstored_spans",
+        "live-store, tempo_live_store_memory_bytes, 85, 605, memory",
+        "live-store, tempo_disk_used_ratio, 0.85, 905, disk",
+        "backend-scheduler, tempodb_retention_held_blocks, 0, 5, pending_deletion",
+        "block-builder, tempo_block_builder_records_dropped_total, 0, 5, lost_spans",
+        "live-store, tempo_discarded_spans_total, 0, 20, refused_spans"
+    })
+    void aMetricIsAProblemOnlyAboveItsThreshold(
+            String name, String metric, double threshold, int seconds, String kind) {
+        Node node = nodes.get(name);
+        node.set("tempo_live_store_memory_limit_bytes", 100);
+        node.set(metric, threshold);
+        staysHealthy(seconds + 10);
+        node.set(metric, threshold + 1);
+        staysHealthy(seconds);
+        assertThat(problems("kind")).containsExactly(kind);
+        node.set(metric, threshold);
+        pass(900);
+        staysHealthy(5);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, healthy", "2, degraded"})
+    void refusalsCountAboveOnePercent(int percent, String expected) {
+        pass(
+                120,
+                () -> {
+                    nodes.get("distributor").add("tempo_receiver_refused_spans", percent);
+                    nodes.get("distributor").add("tempo_receiver_accepted_spans", 100 - percent);
+                });
+        assertThat(verdict()).isEqualTo(expected);
+    }
+
+    @Test
+    void hintsLeaveTheVerdictHealthy() {
+        nodes.get("block-builder").set(LAG, 601);
+        start(Target.METRICS_GENERATOR, "generator").set(LAG, 21);
+        nodes.get("query-frontend").set("tempo_query_frontend_waiting_jobs", 3);
+        nodes.get("backend-scheduler").set("tempodb_compaction_outstanding_blocks", 251);
+        pass(
+                120,
+                () ->
+                        nodes.get("distributor").cpuNanos +=
+                                5_000_000_000L * Runtime.getRuntime().availableProcessors());
+        assertThat(page().path("hints").findValuesAsText("target"))
+                .containsExactly(
+                        "distributor",
+                        "block-builder",
+                        "metrics-generator",
+                        "querier",
+                        "backend-worker");
+        assertThat(verdict()).isEqualTo("healthy");
+    }
+
+    @Test
+    void theTopServicesOfTheLastMinuteAreSummedOverDistributors() {
+        Node second = start(Target.DISTRIBUTOR, "second");
+        pass(60);
+        Map<ServiceTotals.Service, ServiceTotals.Counts> counts = new HashMap<>();
+        for (long i = 1; i <= 30; i++) {
+            counts.put(
+                    new ServiceTotals.Service("t", "s" + i),
+                    new ServiceTotals.Counts(120, 600 * i, 30));
+        }
+        second.services = new ServiceTotals(3600, 900, "", counts);
+        nodes.get("distributor").services = second.services;
+        pass(60);
+        assertThat(page().path("services")).hasSize(20);
+        assertThat(page().at("/services/0").valueStream().map(JsonNode::asText))
+                .containsExactly("t", "s30", "4.0", "600.0", "1.0");
+        pass(5);
+        assertThat(page().path("services")).isEmpty();
+    }
+
+    @Test
+    void reportsBeyondTheLimitMakeTheVerdictUnknown() {
+        for (int i = 0; i < ReceivedReports.MAX_INSTANCES; i++) {
+            received.add(
+                    InstanceReport.newBuilder().setTarget("querier").setInstance("q" + i).build(),
+                    now);
+        }
+        assertThat(page().path("instances")).hasSize(ReceivedReports.MAX_INSTANCES);
+        assertThat(verdict()).isEqualTo("unknown");
+        assertThat(received.add(InstanceReport.newBuilder().setTarget("all").build(), now))
+                .isFalse();
+    }
+}
