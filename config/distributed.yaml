@@ -39,7 +39,7 @@ block_builder:
 
 querier:
   frontend_worker:
-    # All addresses behind the name are used.
+    # All addresses behind the name are used. Every component reports its status there: docs/status.md
     frontend_address: ${FRONTEND_ADDRESS:-localhost:9095}
 
 backend_worker:

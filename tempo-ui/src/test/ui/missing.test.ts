@@ -13,11 +13,25 @@ test('warnings with one cause are one gap, from the earliest time', () => {
     `cannot read s3://traces/t/${BLOCK}/data.parquet at localhost: no response for 15 s`,
     'blocks of tenant t that were stored since 2026-01-01T00:00:00Z',
   ].map((warning) => gapOf(warning, 100_000)!);
-  equal(distinct(gaps).map(({ cause, since = 0 }) => [cause, since]), [
-    ['Kafka does not respond', 44_000], ['A live-store is behind', 99_800], ['A live-store is unavailable', 0], ['The storage cannot be read', 0]]);
+  equal(
+    distinct(gaps).map(({ cause, since = 0 }) => [cause, since]),
+    [
+      ['Kafka does not respond', 44_000],
+      ['A live-store is behind', 99_800],
+      ['A live-store is unavailable', 0],
+      ['The storage cannot be read', 0],
+    ],
+  );
 });
 
 test('warnings about limits and estimates are not gaps', () => {
-  const others = ['', 'These traces were sampled before they were stored.', `the spans of block ${BLOCK} count twice until blocks a and b are compacted`];
-  equal(others.filter((warning) => gapOf(warning)), []);
+  const others = [
+    '',
+    'These traces were sampled before they were stored.',
+    `the spans of block ${BLOCK} count twice until blocks a and b are compacted`,
+  ];
+  equal(
+    others.filter((warning) => gapOf(warning)),
+    [],
+  );
 });

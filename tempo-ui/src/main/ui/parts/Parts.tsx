@@ -134,7 +134,8 @@ export function OnlyTheLast({ length }: { length: string | undefined }) {
 export function Warnings({ texts = [] }: { texts: string[] | undefined }) {
   return (
     <>
-      {useBanner(texts).map((text) => (<p class="note">{visible(text)}</p>
+      {useBanner(texts).map((text) => (
+        <p class="note">{visible(text)}</p>
       ))}
     </>
   );

@@ -10,10 +10,12 @@ const latestGap = new Store({ query: '', warning: '' });
 
 /** Reports why the response to a query is incomplete or approximate; the message is empty if it is neither. */
 export function reportPartial(query: string, message: string): void {
-const [limits = '', warning = ''] = message.split(/(?:\. )?Data is missing: /);
-latestGap.set({ query, warning });
-const note = gapOf(warning) ? limits : message;
-if (note) { reportNote(`The figures are partial: ${note}`); }
+  const [limits = '', warning = ''] = message.split(/(?:\. )?Data is missing: /);
+  latestGap.set({ query, warning });
+  const note = gapOf(warning) ? limits : message;
+  if (note) {
+    reportNote(`The figures are partial: ${note}`);
+  }
 }
 
 /** Reports how the figures of the page are to be read. */
@@ -31,10 +33,12 @@ export function useNotes(causes: unknown[]): string[] {
     );
   }, causes);
   const [gaps, setGaps] = useState<Record<string, string>>({});
-useEffect(() => {
-setGaps({});
-return latestGap.subscribe(({ query, warning }) => setGaps((known) => (known[query] ?? '') === warning ? known : { ...known, [query]: warning }));
-}, causes);
-useBanner(Object.values(gaps));
-return notes;
+  useEffect(() => {
+    setGaps({});
+    return latestGap.subscribe(({ query, warning }) =>
+      setGaps((known) => ((known[query] ?? '') === warning ? known : { ...known, [query]: warning })),
+    );
+  }, causes);
+  useBanner(Object.values(gaps));
+  return notes;
 }

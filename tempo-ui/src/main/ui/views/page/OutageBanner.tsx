@@ -13,7 +13,9 @@ const CHECK_MILLIS = 2000;
 /** `/ready` needs no role. */
 async function lacksQuerier(): Promise<boolean> {
   const { mode } = await serverSettings();
-  return mode === 'microservices' && (await (await send(rootAddress('ready'))).text()).includes('no querier is connected');
+  return (
+    mode === 'microservices' && (await (await send(rootAddress('ready'))).text()).includes('no querier is connected')
+  );
 }
 
 /** Checks while the page waits for a query, and from then on until a querier is back. */

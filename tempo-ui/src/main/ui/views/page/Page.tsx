@@ -115,7 +115,7 @@ export function Page() {
           ?
         </button>
       </header>
-{page !== 'status' && <OutageBanner />}
+      {page !== 'status' && <OutageBanner />}
       <main class={page === 'incidents' || page === 'service' ? `${page}-view` : page} tabIndex={-1}>
         {/* A hidden heading for the views that have no visible one. */}
         {LINKS.map(([name, text]) => name === tab && <h1 class="unseen">{text}</h1>)}

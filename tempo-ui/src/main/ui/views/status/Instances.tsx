@@ -30,7 +30,13 @@ export function Instances({ instances }: { instances: Instance[] }) {
     <section class="instances">
       <header>
         <h2>{`${filter && `${shown.length} of `}${count(instances.length, 'instance')}`}</h2>
-        <input type="search" aria-label="Filter the instances" placeholder="Filter" value={filter} onInput={(event) => setFilter(event.currentTarget.value)} />
+        <input
+          type="search"
+          aria-label="Filter the instances"
+          placeholder="Filter"
+          value={filter}
+          onInput={(event) => setFilter(event.currentTarget.value)}
+        />
       </header>
       <div class="status-table" role="region" aria-label="Instances" tabIndex={0}>
         <table>
@@ -39,13 +45,19 @@ export function Instances({ instances }: { instances: Instance[] }) {
               <th scope="col">Instance</th>
               {Object.keys(ORDERS).map((name) => (
                 <th scope="col" aria-sort={name === order ? 'descending' : undefined}>
-                  <button type="button" class="quiet" onClick={() => setOrder(name)}>{name}</button>
+                  <button type="button" class="quiet" onClick={() => setOrder(name)}>
+                    {name}
+                  </button>
                 </th>
               ))}
               <th scope="col">Version</th>
             </tr>
           </thead>
-          <tbody>{shown.map((one) => <Row one={one} />)}</tbody>
+          <tbody>
+            {shown.map((one) => (
+              <Row one={one} />
+            ))}
+          </tbody>
         </table>
       </div>
     </section>

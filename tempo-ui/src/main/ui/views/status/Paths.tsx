@@ -13,12 +13,21 @@ const MICROSERVICES: Diagram = {
 
 const REPLICAS: Diagram = { 'Write and read': [['all'], ['storage']] };
 
-function describe(part: string, { components, kafka, storage }: Cluster): [name: string, state: string, ...facts: string[]] {
+function describe(
+  part: string,
+  { components, kafka, storage }: Cluster,
+): [name: string, state: string, ...facts: string[]] {
   const component = components.find(({ target }) => target === part);
   if (component) {
     const { state, instances } = component;
     const behind = lag(component);
-    return [part === 'all' ? 'Replicas' : part, state, state === 'unknown' ? '' : count(instances, 'instance'), throughput(component), behind && `lag ${behind}`];
+    return [
+      part === 'all' ? 'Replicas' : part,
+      state,
+      state === 'unknown' ? '' : count(instances, 'instance'),
+      throughput(component),
+      behind && `lag ${behind}`,
+    ];
   }
   return part === 'kafka'
     ? ['Kafka', kafka?.state ?? 'unknown']
@@ -35,12 +44,14 @@ export function Paths({ cluster }: { cluster: Cluster }) {
           <ol>
             {steps.map((parts) => (
               <li>
-                {parts.map((part) => describe(part, cluster)).map(([name, state, ...facts]) => (
-                  <p class={`path-part is-${toneOf(state)}`}>
-                    <strong>{name}</strong> <span class={toneOf(state)}>{state}</span>
-                    <small>{facts.filter(Boolean).join(' · ')}</small>
-                  </p>
-                ))}
+                {parts
+                  .map((part) => describe(part, cluster))
+                  .map(([name, state, ...facts]) => (
+                    <p class={`path-part is-${toneOf(state)}`}>
+                      <strong>{name}</strong> <span class={toneOf(state)}>{state}</span>
+                      <small>{facts.filter(Boolean).join(' · ')}</small>
+                    </p>
+                  ))}
               </li>
             ))}
           </ol>

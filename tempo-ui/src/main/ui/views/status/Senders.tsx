@@ -14,7 +14,11 @@ export function Senders({ services }: Pick<Cluster, 'services'>) {
         <div class="status-table" role="region" aria-label="Top services" tabIndex={0}>
           <table>
             <thead>
-              <tr>{['Service', 'Spans/s', 'Bytes/s', 'Refused/s'].map((name) => <th scope="col">{name}</th>)}</tr>
+              <tr>
+                {['Service', 'Spans/s', 'Bytes/s', 'Refused/s'].map((name) => (
+                  <th scope="col">{name}</th>
+                ))}
+              </tr>
             </thead>
             <tbody>
               {services.map(({ tenant, service, spansPerSecond, bytesPerSecond, refusedPerSecond }) => (

@@ -47,14 +47,17 @@ async function report(): Promise<Report> {
     text('status/services').catch(unlessForbidden),
     ask('settings?stored').then((response) => response.json() as Promise<ServerSettings & Pick<Report, 'stored'>>),
   ]);
-const { disks, stored, mode } = settings;
-const known = { version: build.buildVersion ?? '', unready, disks, stored, isAlone: mode === undefined };
-if (services === undefined) { return known; }
-const [cluster, ingest, alerts] = await Promise.all([
-askStatus<Cluster>('cluster'),
-mode === 'microservices' ? undefined : askStatus<Ingest>('ingest').catch((failure: ApiError) => failure),
-/^\s*incident-alerts\s/m.test(services) ? askStatus<AlertStatus>('alerts') : undefined]);
-return { ...known, cluster, alerts, ingest };
+  const { disks, stored, mode } = settings;
+  const known = { version: build.buildVersion ?? '', unready, disks, stored, isAlone: mode === undefined };
+  if (services === undefined) {
+    return known;
+  }
+  const [cluster, ingest, alerts] = await Promise.all([
+    askStatus<Cluster>('cluster'),
+    mode === 'microservices' ? undefined : askStatus<Ingest>('ingest').catch((failure: ApiError) => failure),
+    /^\s*incident-alerts\s/m.test(services) ? askStatus<AlertStatus>('alerts') : undefined,
+  ]);
+  return { ...known, cluster, alerts, ingest };
 }
 
 function unlessForbidden(failure: unknown): undefined {
@@ -91,46 +94,61 @@ export function Status() {
   return (
     <>
       {failure !== undefined && <Problem failure={failure} />}
-{state && <Sections report={state} isOutdated={failure !== undefined} />}
-</>);
+      {state && <Sections report={state} isOutdated={failure !== undefined} />}
+    </>
+  );
 }
 
 function Sections({ report, isOutdated }: { report: Report; isOutdated: boolean }) {
-const { cluster, isAlone, alerts, stored, disks, ingest } = report;
-const isWide = cluster !== undefined && !isAlone;
-const facts = (<>
-{alerts && <Alerts alerts={alerts} />}
-{stored && <Stored stored={stored} retentionSeconds={cluster?.storage.retentionSeconds} />}
-{disks && <Disks disks={disks} />}
-</>);
-return (<>
-<section class={isWide ? 'state of-cluster' : 'state'}>
-{isOutdated ? <h1 class="is-unknown">Unknown</h1> : <Verdict {...report} />}
-{!isWide && <p>{`Version ${report.version}`}</p>}
-{!isWide && facts}
-{!cluster && (<p>
-Problems, instances, counts of spans and the configuration are shown to tokens with the role <code>admin</code>.
-With multitenancy, such a token must be valid for all tenants: <code>--tenant '*'</code>.
-</p>)}
-</section>
-{isWide && (<>
-<Paths cluster={cluster} />
-<Instances instances={cluster.instances} />
-<Senders services={cluster.services} />
-<section class="storage-facts">{facts}</section>
-</>)}
-{ingest instanceof Error ? <Problem failure={ingest} /> : ingest?.since && <Arrivals ingest={ingest} isAlone={isAlone} />}
-{cluster && <Configuration />}
-</>);
+  const { cluster, isAlone, alerts, stored, disks, ingest } = report;
+  const isWide = cluster !== undefined && !isAlone;
+  const facts = (
+    <>
+      {alerts && <Alerts alerts={alerts} />}
+      {stored && <Stored stored={stored} retentionSeconds={cluster?.storage.retentionSeconds} />}
+      {disks && <Disks disks={disks} />}
+    </>
+  );
+  return (
+    <>
+      <section class={isWide ? 'state of-cluster' : 'state'}>
+        {isOutdated ? <h1 class="is-unknown">Unknown</h1> : <Verdict {...report} />}
+        {!isWide && <p>{`Version ${report.version}`}</p>}
+        {!isWide && facts}
+        {!cluster && (
+          <p>
+            Problems, instances, counts of spans and the configuration are shown to tokens with the role{' '}
+            <code>admin</code>. With multitenancy, such a token must be valid for all tenants: <code>--tenant '*'</code>
+            .
+          </p>
+        )}
+      </section>
+      {isWide && (
+        <>
+          <Paths cluster={cluster} />
+          <Instances instances={cluster.instances} />
+          <Senders services={cluster.services} />
+          <section class="storage-facts">{facts}</section>
+        </>
+      )}
+      {ingest instanceof Error ? (
+        <Problem failure={ingest} />
+      ) : (
+        ingest?.since && <Arrivals ingest={ingest} isAlone={isAlone} />
+      )}
+      {cluster && <Configuration />}
+    </>
+  );
 }
 
 function Configuration() {
   const chosen = useView().config;
-const mode = chosen ?? 'diff';
+  const mode = chosen ?? 'diff';
   const { value, failure } = useAnswer(() => text(`status/config${mode === 'all' ? '' : `?mode=${mode}`}`), [mode]);
   const config = value?.replace(/^GET .*\n---\n/, '').trim();
   return (
-    <details class="config" open={chosen !== undefined || undefined}><summary>Configuration</summary>
+    <details class="config" open={chosen !== undefined || undefined}>
+      <summary>Configuration</summary>
       <select
         aria-label="Which configuration"
         value={mode}
@@ -141,6 +159,7 @@ const mode = chosen ?? 'diff';
         ))}
       </select>
       {failure !== undefined && <Problem failure={failure} />}
-      {config !== undefined && <pre>{config.replace(/^\{\}$/, '') || 'Nothing: all keys have their defaults.'}</pre>}</details>
+      {config !== undefined && <pre>{config.replace(/^\{\}$/, '') || 'Nothing: all keys have their defaults.'}</pre>}
+    </details>
   );
 }

@@ -15,20 +15,32 @@ const UNITS = ['KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
 
 /** In the binary units in which limits are written. */
 export function size(bytes: number): string {
-if (bytes < 1024) { return `${Math.round(bytes)} B`; }
+  if (bytes < 1024) {
+    return `${Math.round(bytes)} B`;
+  }
   const unit = Math.floor(Math.log2(bytes) / 10) - 1;
   return `${Number((bytes / 1024 ** (unit + 1)).toPrecision(3))} ${UNITS[unit]}`;
 }
 
 /** In the largest unit of which it has two. */
 export function period(seconds: number): string {
-if (seconds >= 2 * 86400) { return count(Math.floor(seconds / 86400), 'day'); }
-if (seconds >= 2 * 3600) { return `${Math.floor(seconds / 3600)} h`; }
-return seconds >= 120 ? `${Math.floor(seconds / 60)} min` : `${seconds} s`;
+  if (seconds >= 2 * 86400) {
+    return count(Math.floor(seconds / 86400), 'day');
+  }
+  if (seconds >= 2 * 3600) {
+    return `${Math.floor(seconds / 3600)} h`;
+  }
+  return seconds >= 120 ? `${Math.floor(seconds / 60)} min` : `${seconds} s`;
 }
 
 /** The size of the blocks against their limit, and how far back they reach. */
-export function Stored({ stored: { bytes, maxBytes, ofAllTenants, oldest }, retentionSeconds }: { stored: StoredBlocks; retentionSeconds?: number }) {
+export function Stored({
+  stored: { bytes, maxBytes, ofAllTenants, oldest },
+  retentionSeconds,
+}: {
+  stored: StoredBlocks;
+  retentionSeconds?: number;
+}) {
   const used = maxBytes > 0 ? `${size(bytes)} of ${size(maxBytes)}` : `${size(bytes)}, without a limit`;
   return (
     <>
@@ -38,7 +50,9 @@ export function Stored({ stored: { bytes, maxBytes, ofAllTenants, oldest }, rete
         <span>{ofAllTenants ? `${used} for all tenants` : used}</span>
       </label>
       <p>{oldest ? `The oldest trace is from ${time(Date.parse(oldest))}.` : 'No block has been stored yet.'}</p>
-{retentionSeconds !== undefined && <p>{`The default retention is ${retentionSeconds > 0 ? period(retentionSeconds) : 'unlimited'}.`}</p>}
+      {retentionSeconds !== undefined && (
+        <p>{`The default retention is ${retentionSeconds > 0 ? period(retentionSeconds) : 'unlimited'}.`}</p>
+      )}
     </>
   );
 }

@@ -32,7 +32,9 @@ export function Verdict(props: Props) {
   return (
     <>
       <h1 class={`is-${verdict}`}>{text}</h1>
-      {unready && (!cluster || (isAlone && cluster.problems.length === 0)) && <p>{visible(unready.replace(/\s+/g, ' '))}</p>}
+      {unready && (!cluster || (isAlone && cluster.problems.length === 0)) && (
+        <p>{visible(unready.replace(/\s+/g, ' '))}</p>
+      )}
       {cluster?.problems.map(({ cause, effect, nextStep }) => (
         <p class="note trouble">
           <strong>{visible(cause)}</strong> {effect}
@@ -40,7 +42,9 @@ export function Verdict(props: Props) {
         </p>
       ))}
       {cluster?.unknown && <p class="note">{cluster.unknown}</p>}
-      {cluster?.hints.map((hint) => <p class="note">{visible(hint.text)}</p>)}
+      {cluster?.hints.map((hint) => (
+        <p class="note">{visible(hint.text)}</p>
+      ))}
     </>
   );
 }

@@ -38,7 +38,13 @@ export interface Cluster {
   hints: { text: string }[];
   components: Component[];
   instances: Instance[];
-  services: { tenant: string; service: string; spansPerSecond: number; bytesPerSecond: number; refusedPerSecond: number }[];
+  services: {
+    tenant: string;
+    service: string;
+    spansPerSecond: number;
+    bytesPerSecond: number;
+    refusedPerSecond: number;
+  }[];
   kafka?: { state: string };
   storage: { state: string; backend: string; bytes: number; retentionSeconds: number };
 }

@@ -204,7 +204,7 @@ final class Problems {
             effect =
                     refuses
                             ? "Spans that are sent there are refused."
-                            : "Their work waits, or goes to other instances.";
+                            : "Work there waits. If the brokers are down, spans are refused too.";
         }
         found.add(
                 new Problem(
@@ -391,7 +391,7 @@ final class Problems {
     }
 
     private static String detail(Instance one, Kind kind) {
-        return one.symptom(kind).orElseThrow().getDetail();
+        return one.symptom(kind).orElseThrow().getDetail().replaceFirst("\\.$", "");
     }
 
     private static String longest(List<Instance> some, Kind kind) {

@@ -58,6 +58,7 @@ final class LiveStoreProcess implements Composition {
         shell.page(pages.liveStore(store));
         shell.page(pages.liveStores());
         store.leaveGroupIf(shell.addDownscaleHooks()::isPrepared);
+        shell.status().measureLag(store);
         shell.listen();
         shell.intake("live-store", store, store::unreadyReason);
         store.start();

@@ -1,5 +1,6 @@
 package io.tempo.app.process;
 
+import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 
 import io.micrometer.core.instrument.Gauge;
@@ -25,6 +26,7 @@ import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.metrics.GoRuntimeMetrics;
 import io.tempo.core.overrides.Overrides;
+import io.tempo.core.server.Access;
 import io.tempo.core.server.AdminRoutes;
 import io.tempo.core.server.BuildInfo;
 import io.tempo.core.server.Gate;
@@ -286,6 +288,12 @@ final class Shell implements AutoCloseable {
     void page(StatusPage page) {
         requireNotListening();
         pages.add(page);
+    }
+
+    /** As {@link #page}, for a response that has one format. */
+    void operatorRoute(String path, HttpService service) {
+        http().route().get(path).build(Access.OPERATOR.apply(service));
+        listeners.internal().ifPresent(second -> second.route().get(path).build(Access.OPERATOR.apply(service)));
     }
 
     /** The HTTP server, to add routes to; before {@link #listen}. */

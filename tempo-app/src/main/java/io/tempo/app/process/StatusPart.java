@@ -1,6 +1,10 @@
 package io.tempo.app.process;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.server.HttpService;
 import com.sun.management.OperatingSystemMXBean;
 
 import io.tempo.app.cluster.ClusterPage;
@@ -17,8 +21,10 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.QuerierConfig;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.schema.HostName;
+import io.tempo.core.ingest.kafka.LiveStoreStatus;
 import io.tempo.core.peers.MembershipSnapshot;
 import io.tempo.core.peers.remote.PeerClient;
+import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.server.BuildInfo;
 import io.tempo.core.server.Readiness;
 import io.tempo.core.server.StatusPage;
@@ -26,6 +32,7 @@ import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.tasks.PeriodicTask;
 import io.tempo.distributor.ServiceTotals;
 
+import io.tempo.livestore.kafka.KafkaLiveStore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,7 +58,8 @@ final class StatusPart {
     private final ReceivedReports received;
     private final PeriodicTask task;
     private volatile Supplier<ServiceTotals> services = () -> ServiceTotals.NONE;
-    private String name;
+    private Optional<KafkaLiveStore> liveStore = Optional.empty();
+private String name;
     private UnreportedInstances unreported = _ -> List.of();
     private Optional<ReportService> service = Optional.empty();
     private Optional<ReportSender<?>> sender = Optional.empty();
@@ -95,7 +103,10 @@ final class StatusPart {
         services = totals;
     }
 
-    /** Accepts the reports of other processes. */
+    /** Takes the lag from the store itself, since its gauge is updated late while Kafka hangs. */
+void measureLag(KafkaLiveStore store) { liveStore = Optional.of(store); }
+
+/** Accepts the reports of other processes. */
     void receive(UnreportedInstances others) {
         unreported = others;
         service = Optional.of(new ReportService(report -> received.add(report, seconds())));
@@ -116,26 +127,19 @@ final class StatusPart {
                                 member -> client.stub(member, ReportsGrpc.ReportsStub.class)));
     }
 
-    void addPage(BlockList blocks) {
-        StoredSize size = shell.storedSize(blocks);
-        String monolithic = shell.config().peers().enabled() ? "replicas" : "monolithic";
-        shell.page(
-                new StatusPage(
-                        "/status/cluster",
-                        "Instances and problems",
-                        () -> {
-                            received.add(report().build(), seconds());
-                            ObjectNode page =
-                                    ClusterPage.of(
-                                            received, unreported, this::seconds, shell.clock());
-                            size.writeTotals(page.withObjectProperty("storage"));
-                            return page.put(
-                                    "mode",
-                                    shell.config().target() == Target.ALL
-                                            ? monolithic
-                                            : "microservices");
-                        }));
-    }
+void addPage(BlockList blocks) {
+StoredSize size = shell.storedSize(blocks);
+HttpService page = (ctx, _) -> HttpResponse.of(() -> HttpResponse.of(HttpStatus.OK, MediaType.JSON, page(size) + "\n"), ctx.blockingTaskExecutor());
+shell.operatorRoute("/status/cluster", page);
+}
+
+private ObjectNode page(StoredSize size) {
+received.add(report().build(), seconds());
+ObjectNode page = ClusterPage.of(received, unreported, this::seconds, shell.clock());
+size.writeTotals(page.withObjectProperty("storage"));
+String monolithic = shell.config().peers().enabled() ? "replicas" : "monolithic";
+return page.put("mode", shell.config().target() == Target.ALL ? monolithic : "microservices");
+}
 
     /** Begins to report, once the HTTP port is known. */
     void start() {
@@ -175,7 +179,11 @@ final class StatusPart {
                 config.target() == Target.LIVE_STORE
                         ? config.liveStore().ring().instanceZone()
                         : "";
-        return check.report(Duration.ofNanos(System.nanoTime() - beganNanos))
+        InstanceReport.Builder report = check.report(Duration.ofNanos(System.nanoTime() - beganNanos));
+liveStore.stream().flatMap(store -> store.status().partitions().stream()).map(LiveStoreStatus.Partition::lag)
+// A greater lag stands for a partition of which nothing has been read yet.
+.filter(lag -> lag.compareTo(RecentPartitions.KEPT_AT_MOST) < 0).max(Duration::compareTo).ifPresent(lag -> report.setLagSeconds(lag.toMillis() / 1e3));
+return report
                 .setInstance(name)
                 .setHttpPort(shell.httpPort())
                 .setZone(zone.isEmpty() ? config.ingest().kafka().clientRack() : zone)

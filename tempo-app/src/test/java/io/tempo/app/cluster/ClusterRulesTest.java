@@ -284,7 +284,8 @@ class ClusterRulesTest {
             node.set(LAG, 0);
             node.unready = null;
         }
-        pass(5);
+        nodes.get("distributor").add("tempo_receiver_refused_spans", 10);
+pass(5);
         staysHealthy(90);
     }
 

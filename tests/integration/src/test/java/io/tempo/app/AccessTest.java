@@ -233,7 +233,7 @@ final class AccessTest {
                                                         "operator",
                                                         "")
                                                 .contentUtf8())
-                                .contains(">" + second.httpPort() + "<"));
+                                .contains("\"httpPort\":" + second.httpPort()));
         for (TempoProcess peer : processes.values()) {
             assertThat(
                             call(peer.httpPort(), HttpMethod.GET, "/metrics", "nobody", "")
