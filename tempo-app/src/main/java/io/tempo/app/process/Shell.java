@@ -1,5 +1,6 @@
 package io.tempo.app.process;
 
+import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 
 import io.micrometer.core.instrument.Gauge;
@@ -25,6 +26,7 @@ import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.metrics.GoRuntimeMetrics;
 import io.tempo.core.overrides.Overrides;
+import io.tempo.core.server.Access;
 import io.tempo.core.server.AdminRoutes;
 import io.tempo.core.server.BuildInfo;
 import io.tempo.core.server.Gate;
@@ -73,6 +75,7 @@ final class Shell implements AutoCloseable {
     private final Listeners listeners;
     private final Readiness.Service server;
     private final Startup startup;
+    private final StatusPart status;
     private boolean listening;
     private IndexStore indexes;
     private StoredSize storedSize;
@@ -118,6 +121,7 @@ final class Shell implements AutoCloseable {
                         loaded.zeroConfig());
         server = readiness.service("server");
         startup = new Startup(readiness);
+        status = new StatusPart(this, readiness);
     }
 
     private void bindMetrics() {
@@ -186,6 +190,10 @@ final class Shell implements AutoCloseable {
         return storedSize;
     }
 
+    StatusPart status() {
+        return status;
+    }
+
     ProcessMemory memory() {
         return memory;
     }
@@ -248,6 +256,11 @@ final class Shell implements AutoCloseable {
         readiness.showProblem(name, problem);
     }
 
+    /** As {@link Readiness#showNote}. */
+    void showNote(Supplier<Optional<String>> note) {
+        readiness.showNote(note);
+    }
+
     /** Reports that the stop leaves spans outside the store, so that the exit code is not 0. */
     void stoppedIncompletely(String reason) {
         log.error("{}", reason);
@@ -275,6 +288,12 @@ final class Shell implements AutoCloseable {
     void page(StatusPage page) {
         requireNotListening();
         pages.add(page);
+    }
+
+    /** As {@link #page}, for a response that has one format. */
+    void operatorRoute(String path, HttpService service) {
+        http().route().get(path).build(Access.OPERATOR.apply(service));
+        listeners.internal().ifPresent(second -> second.route().get(path).build(Access.OPERATOR.apply(service)));
     }
 
     /** The HTTP server, to add routes to; before {@link #listen}. */
@@ -342,6 +361,7 @@ final class Shell implements AutoCloseable {
         parts.serving(server, listeners);
         memory.start();
         listeners.openHttp();
+        status.start();
         startup.run();
         // Only now: other processes take a refused connection to mean that nothing was stored.
         listeners.openGrpc();
@@ -407,6 +427,7 @@ final class Shell implements AutoCloseable {
                 Thread.currentThread().interrupt();
             }
         }
+        status.stop(hasStarted && !failure.isDone());
         // After a failed start, its reason is all that the user needs.
         parts.stop(hasStarted ? Level.INFO : Level.DEBUG);
         memory.close();

@@ -1,5 +1,6 @@
 package io.tempo.backend.remote;
 
+import com.google.common.base.Throwables;
 import com.linecorp.armeria.client.Endpoint;
 
 import io.grpc.Status;
@@ -7,6 +8,7 @@ import io.grpc.StatusRuntimeException;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
+import io.tempo.backend.job.StandbyException;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.GrpcClientConfig;
@@ -146,6 +148,7 @@ public final class SchedulerClient implements JobSource, AutoCloseable {
 
     private <T> T call(Function<BackendSchedulerBlockingStub, T> call) throws IOException {
         StatusRuntimeException failure = null;
+        boolean hasStandby = false;
         for (Endpoint host : hosts()) {
             BackendSchedulerBlockingStub scheduler =
                     channels.client(host, BackendSchedulerBlockingStub.class)
@@ -156,13 +159,24 @@ public final class SchedulerClient implements JobSource, AutoCloseable {
                 return answer;
             } catch (StatusRuntimeException e) {
                 failure = e;
+                hasStandby |= StandbyException.MESSAGE.equals(e.getStatus().getDescription());
                 if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
                     break; // the other addresses would fail the same way
                 }
             }
         }
-        String reason = failure == null ? "no address" : failure.getStatus().toString();
+        if (hasStandby && failure.getStatus().getCode() == Status.Code.UNAVAILABLE) {
+            throw new StandbyException();
+        }
+        String reason = failure == null ? "no address" : describe(failure);
         throw new IOException("backend-scheduler " + address.authority() + ": " + reason, failure);
+    }
+
+    /** One line for {@code /ready}; a status itself prints the stack trace of its cause. */
+    private static String describe(StatusRuntimeException failure) {
+        return failure.getCause() == null
+                ? failure.getMessage()
+                : failure.getMessage() + ": " + Throwables.getRootCause(failure);
     }
 
     /** All addresses of the name, the one that answered last first. */
