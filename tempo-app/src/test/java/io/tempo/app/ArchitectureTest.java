@@ -305,7 +305,7 @@ class ArchitectureTest {
                 KafkaReceiver Launcher LiveStoreServer LoadGenerator LocalWorkers LogPacing
                 MetricsGenerator OtlpExporter PartitionOwners PeerLink PeerParts PeerServer
                 PeriodicTask PieceWriter PushBatches QueryApi QueueSender RedactionApi RenewingClient ScrapePage
-                Server ServerTraces SpanLogThread SpanTap TaskQueue TemporaryFolder TraceRouter
+                Server ServerTracesById SpanLogThread SpanTap TaskQueue TemporaryFolder TraceRouter
                 UdpReceiver WatchedReads
                 """;
         assertThat(starters).containsExactlyInAnyOrder(known.strip().split("\\s+"));

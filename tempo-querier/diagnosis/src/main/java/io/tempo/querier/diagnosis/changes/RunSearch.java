@@ -131,12 +131,13 @@ public final class RunSearch {
     }
 
     private boolean isBusy() throws InterruptedException {
-        if (session.tracesIn(filter) <= LARGE_RANGE_TRACES) {
+        double traces = session.tracesIn(filter);
+        if (traces < MAX_TRACES) {
             return false;
         }
         // Only roots are a lower bound for the traces, since one trace can have many requests.
         return session.isLong(filter)
-                || count("", "sample=true") > MAX_SPANS
+                || (traces > LARGE_RANGE_TRACES && count("", "sample=true") > MAX_SPANS)
                 || count(ENTRIES + " && nestedSetParent < 0", "join=false") >= MAX_TRACES;
     }
 
