@@ -53,7 +53,7 @@ record Component(Target target, String counter, String unit, String loss) {
                             "tempo_backend_scheduler_jobs_completed_total",
                             "jobs",
                             "Retention, compaction and redactions stop, so storage grows and"
-                                + " queries get slower."),
+                                    + " queries get slower."),
                     new Component(
                             Target.BACKEND_WORKER,
                             "tempodb_compaction_bytes_written_total",

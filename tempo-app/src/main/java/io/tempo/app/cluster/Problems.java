@@ -41,14 +41,14 @@ final class Problems {
                             "Lost spans were found by %s",
                             "Some acknowledged spans will never be in results.",
                             "See that instance's log. If Kafka deleted them, raise the topic's"
-                                + " retention."),
+                                    + " retention."),
                     new Rule(
                             Kind.PENDING_DELETION,
                             0,
                             "Retention is about to delete many blocks, on %s",
                             "Their traces are hidden, and will be gone for good.",
                             "If the change of the retention or the clock is a mistake, undo it now"
-                                + " (docs/retention.md)."),
+                                    + " (docs/retention.md)."),
                     new Rule(
                             Kind.FAILING_TASK,
                             0,
@@ -305,7 +305,7 @@ final class Problems {
                         "Lost %s: silent for %s.".formatted(names(lost), Problem.time(seconds)),
                         losses.isEmpty() ? partialLoss(lost) : losses,
                         "Check the process, its machine and the network, and restart or replace"
-                            + " it."));
+                                + " it."));
     }
 
     private static String partialLoss(List<Instance> some) {

@@ -79,7 +79,7 @@ public final class ReportService extends ReportsGrpc.ReportsImplBase implements 
                         Status.INVALID_ARGUMENT
                                 .withDescription(
                                         "the report's target is not part of the receiver's"
-                                            + " deployment mode")
+                                                + " deployment mode")
                                 .asRuntimeException());
             } else if (!isAcknowledged && sessions.contains(this)) {
                 isAcknowledged = true;

@@ -78,7 +78,7 @@ public final class SelfCheck {
     private final LastIncrease bucketResponses = new LastIncrease();
     private final LastIncrease bucketFailures = new LastIncrease();
     private Sample lastWithoutKafka;
-private Duration outageEnds = Duration.ZERO;
+    private Duration outageEnds = Duration.ZERO;
     private Duration lastWithoutLag = Duration.ZERO;
 
     /** When a counter was last seen to grow. */
@@ -258,10 +258,12 @@ private Duration outageEnds = Duration.ZERO;
 
     private void checkSpans(Sample oldest, Sample now, Map<Kind, String> found) {
         if (found.containsKey(Kind.KAFKA)) {
-// Requests that are under way still fail after Kafka is back.
-outageEnds = now.uptime.plus(INTERVAL.multipliedBy(3));
-}
-if (now.uptime.compareTo(outageEnds) < 0) { lastWithoutKafka = now; }
+            // Requests that are under way still fail after Kafka is back.
+            outageEnds = now.uptime.plus(INTERVAL.multipliedBy(3));
+        }
+        if (now.uptime.compareTo(outageEnds) < 0) {
+            lastWithoutKafka = now;
+        }
         // The refusals of an outage must not become a second problem when it ends.
         Sample old =
                 lastWithoutKafka.uptime.compareTo(oldest.uptime) > 0 ? lastWithoutKafka : oldest;

@@ -27,12 +27,11 @@ import io.tempo.core.peers.remote.PeerClient;
 import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.server.BuildInfo;
 import io.tempo.core.server.Readiness;
-import io.tempo.core.server.StatusPage;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.tasks.PeriodicTask;
 import io.tempo.distributor.ServiceTotals;
-
 import io.tempo.livestore.kafka.KafkaLiveStore;
+
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,7 +58,7 @@ final class StatusPart {
     private final PeriodicTask task;
     private volatile Supplier<ServiceTotals> services = () -> ServiceTotals.NONE;
     private Optional<KafkaLiveStore> liveStore = Optional.empty();
-private String name;
+    private String name;
     private UnreportedInstances unreported = _ -> List.of();
     private Optional<ReportService> service = Optional.empty();
     private Optional<ReportSender<?>> sender = Optional.empty();
@@ -104,9 +103,11 @@ private String name;
     }
 
     /** Takes the lag from the store itself, since its gauge is updated late while Kafka hangs. */
-void measureLag(KafkaLiveStore store) { liveStore = Optional.of(store); }
+    void measureLag(KafkaLiveStore store) {
+        liveStore = Optional.of(store);
+    }
 
-/** Accepts the reports of other processes. */
+    /** Accepts the reports of other processes. */
     void receive(UnreportedInstances others) {
         unreported = others;
         service = Optional.of(new ReportService(report -> received.add(report, seconds())));
@@ -127,19 +128,26 @@ void measureLag(KafkaLiveStore store) { liveStore = Optional.of(store); }
                                 member -> client.stub(member, ReportsGrpc.ReportsStub.class)));
     }
 
-void addPage(BlockList blocks) {
-StoredSize size = shell.storedSize(blocks);
-HttpService page = (ctx, _) -> HttpResponse.of(() -> HttpResponse.of(HttpStatus.OK, MediaType.JSON, page(size) + "\n"), ctx.blockingTaskExecutor());
-shell.operatorRoute("/status/cluster", page);
-}
+    void addPage(BlockList blocks) {
+        StoredSize size = shell.storedSize(blocks);
+        HttpService page =
+                (ctx, _) ->
+                        HttpResponse.of(
+                                () ->
+                                        HttpResponse.of(
+                                                HttpStatus.OK, MediaType.JSON, page(size) + "\n"),
+                                ctx.blockingTaskExecutor());
+        shell.operatorRoute("/status/cluster", page);
+    }
 
-private ObjectNode page(StoredSize size) {
-received.add(report().build(), seconds());
-ObjectNode page = ClusterPage.of(received, unreported, this::seconds, shell.clock());
-size.writeTotals(page.withObjectProperty("storage"));
-String monolithic = shell.config().peers().enabled() ? "replicas" : "monolithic";
-return page.put("mode", shell.config().target() == Target.ALL ? monolithic : "microservices");
-}
+    private ObjectNode page(StoredSize size) {
+        received.add(report().build(), seconds());
+        ObjectNode page = ClusterPage.of(received, unreported, this::seconds, shell.clock());
+        size.writeTotals(page.withObjectProperty("storage"));
+        String monolithic = shell.config().peers().enabled() ? "replicas" : "monolithic";
+        return page.put(
+                "mode", shell.config().target() == Target.ALL ? monolithic : "microservices");
+    }
 
     /** Begins to report, once the HTTP port is known. */
     void start() {
@@ -179,12 +187,16 @@ return page.put("mode", shell.config().target() == Target.ALL ? monolithic : "mi
                 config.target() == Target.LIVE_STORE
                         ? config.liveStore().ring().instanceZone()
                         : "";
-        InstanceReport.Builder report = check.report(Duration.ofNanos(System.nanoTime() - beganNanos));
-liveStore.stream().flatMap(store -> store.status().partitions().stream()).map(LiveStoreStatus.Partition::lag)
-// A greater lag stands for a partition of which nothing has been read yet.
-.filter(lag -> lag.compareTo(RecentPartitions.KEPT_AT_MOST) < 0).max(Duration::compareTo).ifPresent(lag -> report.setLagSeconds(lag.toMillis() / 1e3));
-return report
-                .setInstance(name)
+        InstanceReport.Builder report =
+                check.report(Duration.ofNanos(System.nanoTime() - beganNanos));
+        liveStore.stream()
+                .flatMap(store -> store.status().partitions().stream())
+                .map(LiveStoreStatus.Partition::lag)
+                // A greater lag stands for a partition of which nothing has been read yet.
+                .filter(lag -> lag.compareTo(RecentPartitions.KEPT_AT_MOST) < 0)
+                .max(Duration::compareTo)
+                .ifPresent(lag -> report.setLagSeconds(lag.toMillis() / 1e3));
+        return report.setInstance(name)
                 .setHttpPort(shell.httpPort())
                 .setZone(zone.isEmpty() ? config.ingest().kafka().clientRack() : zone)
                 .setVersion(BuildInfo.current().version());

@@ -285,7 +285,7 @@ class ClusterRulesTest {
             node.unready = null;
         }
         nodes.get("distributor").add("tempo_receiver_refused_spans", 10);
-pass(5);
+        pass(5);
         staysHealthy(90);
     }
 

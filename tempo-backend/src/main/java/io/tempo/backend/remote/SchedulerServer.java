@@ -145,7 +145,7 @@ public final class SchedulerServer {
                         ? new StandbyException()
                         : new IOException(
                                 "another backend-scheduler holds the lease, but was not seen to"
-                                    + " renew it");
+                                        + " renew it");
             }
             message = answer.get();
         } catch (IOException e) {
