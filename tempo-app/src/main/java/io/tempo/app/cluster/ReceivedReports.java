@@ -141,7 +141,7 @@ public final class ReceivedReports {
         all.sort(
                 Comparator.comparing(Instance::target)
                         .thenComparing(Instance::name)
-                        .thenComparing(one -> one.report().getHttpPort()));
+                        .thenComparingInt(one -> one.report().getHttpPort()));
         Map<Target, Long> silence = new EnumMap<>(Target.class);
         lastReports.forEach((target, last) -> silence.put(target, now - last));
         return new ClusterView(components, all, silence, now < overLimitUntil);
