@@ -68,7 +68,8 @@ class DailyLoopTest {
         browser.see(".summary", "1 request");
         browser.press(Keys.ARROW_DOWN);
         browser.see(".found a:focus", "/shelves/2");
-        browser.click(".builder [aria-label*=without]", "×");
+        assertThat(browser.count(".builder .chip, .note")).isZero();
+        browser.enter("#query", "");
         browser.see(".summary", "2 requests");
     }
 

@@ -92,7 +92,7 @@ class PartsOfPagesTest {
 
     @Test
     void changesShowsItsFindingsFirstAndThenLoadsTheirAttributes(Browser browser) {
-        open(browser, "Changes", "api.(changes|requests|metrics)");
+        open(browser, "Changes", "api.(changes(?!.runs)|requests|metrics)");
         browser.see(".findings", "disk full");
         assertThat(browser.see(".attributes", "Comparing the attributes").getText())
                 .doesNotContain(NO_ATTRIBUTE);
@@ -100,13 +100,20 @@ class PartsOfPagesTest {
         browser.run("release()");
         browser.see(".findings .shared", "zone = zone-0");
         browser.see(".differences", "zone-0");
-        assertAskedOnce(browser, "api/settled", "api/requests", "api/incidents", "api/changes");
+        assertAskedOnce(
+                browser,
+                "api/settled",
+                "api/requests",
+                "api/incidents",
+                "changes/runs",
+                "changes/attributes");
+        assertThat(browser.countRequests("api/changes?")).isZero();
     }
 
     @Test
     void attributesThatFailLeaveTheFindingsAndAreRepeatedAlone(Browser browser) {
-        open(browser, "Changes", "api.changes");
-        browser.awaitAnswer("api/changes");
+        open(browser, "Changes", "api.changes.attributes");
+        browser.awaitAnswer("api/changes/attributes");
         browser.run("fail()");
         assertThat(browser.see(".attributes", "The attributes were not compared").getText())
                 .doesNotContain(NO_ATTRIBUTE);

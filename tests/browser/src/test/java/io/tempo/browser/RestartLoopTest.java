@@ -144,6 +144,7 @@ class RestartLoopTest extends WithEmptyServer {
         browser.open(tempo.address("/ui/"));
         browser.point(".brand");
         browser.see(".found .runs", "job · 16 runs");
+        browser.awaitAnswer("cursor=0");
         // The first update reads everything, and so does one after the page has fallen behind.
         long pages = 1;
         for (int runs = 17; pages > 0 && runs < 24; runs++) {
