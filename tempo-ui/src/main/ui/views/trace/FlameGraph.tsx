@@ -1,7 +1,5 @@
-import { useContext } from 'preact/hooks';
-
 import { visible } from '../../api/values';
-import { Palette } from '../../parts/colour';
+import { hue } from '../../parts/colour';
 import { count, duration } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
@@ -14,7 +12,6 @@ const ROW = 26;
 
 /** A flame graph, with equal calls merged. A click on a frame gives it the whole width. */
 export function FlameGraph({ open }: { open: OpenTrace }) {
-  const hue = useContext(Palette);
   const view = useView();
   const { trace } = open;
   const { value, failure } = useAnswer(

@@ -1,7 +1,7 @@
 import type { ComponentChildren, RefObject } from 'preact';
-import { useContext, useMemo, useRef, useState } from 'preact/hooks';
+import { useMemo, useRef, useState } from 'preact/hooks';
 
-import { Palette } from '../../parts/colour';
+import { hue } from '../../parts/colour';
 import { duration } from '../../parts/format';
 import { change } from '../../state/url';
 import { ABSENT, ERROR, serviceOf, type Trace } from '../../trace/model';
@@ -85,7 +85,6 @@ export function Minimap({ trace, errors, window, inView, children }: Props) {
 
 /** A line for each span, drawn service by service; in large traces only for a sample and for the failed spans. */
 function Drawing({ trace, errors, whole }: { trace: Trace; errors: ArrayLike<number>; whole: number }) {
-  const hue = useContext(Palette);
   const lines = new Map<string, string[]>();
   const draw = (place: number, key: string) => {
     const x = (1000 * trace.from[place]!) / whole;

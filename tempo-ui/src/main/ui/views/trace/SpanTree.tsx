@@ -1,8 +1,8 @@
 import type { ComponentChildren, RefObject, VNode } from 'preact';
-import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 
 import { visible } from '../../api/values';
-import { Palette } from '../../parts/colour';
+import { hue } from '../../parts/colour';
 import { duration, ticks } from '../../parts/format';
 import { ABSENT, after, idOf, labelOf, nameOf, namesInRun, serviceOf, type Trace } from '../../trace/model';
 import { isFolded, type Folding, type Rows } from '../../trace/rows';
@@ -249,7 +249,6 @@ function Row({
   marksOf,
   timesOf,
 }: Props & { at: number; current: boolean; label: number }) {
-  const hue = useContext(Palette);
   const row = rows.place[at]!;
   const run = row < 0 ? ~row : -1;
   const place = run < 0 ? row : trace.runs.first[run]!;

@@ -1,7 +1,5 @@
-import { useContext } from 'preact/hooks';
-
 import { visible } from '../../api/values';
-import { hueAt, Palette } from '../../parts/colour';
+import { hueAt, hue } from '../../parts/colour';
 import { count, duration } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
@@ -13,7 +11,6 @@ const SHOWN = 300;
 
 /** The time of a trace, broken down by service or any other field. */
 export function Statistics({ open }: { open: OpenTrace }) {
-  const hue = useContext(Palette);
   const view = useView();
   const by = view.by ?? 'service';
   const { value: found, failure } = useAnswer((signal) => open.groups(by, signal), [open, by]);
