@@ -68,7 +68,8 @@ class DailyLoopTest {
         browser.see(".summary", "1 request");
         browser.press(Keys.ARROW_DOWN);
         browser.see(".found a:focus", "/shelves/2");
-        browser.click(".builder [aria-label*=without]", "×");
+        assertThat(browser.count(".builder .chip, .note")).isZero();
+        browser.enter("#query", "");
         browser.see(".summary", "2 requests");
     }
 
@@ -104,7 +105,7 @@ class DailyLoopTest {
 
     private void clearKeepsWhatArrivesLater(Browser browser) throws Exception {
         browser.click("nav a", "Search");
-        browser.click(".summary button", "Delete all traces");
+        browser.click(".delete-all button", "Delete all traces");
         browser.see("dialog[open] h2", "Delete 20 traces?");
         send("/shelves/future", -2 * 86_400, 0);
         browser.click("dialog[open] button", "Delete");
