@@ -3,6 +3,7 @@ package io.tempo.integration.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.Maps;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.app.Outcome;
@@ -48,8 +49,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Blocks that were there before get indexes and a day file, in every mode and store. */
 @Timeout(300)
@@ -150,12 +153,15 @@ class IndexingTest {
                         .formatted(frontend.grpcPort());
         TempoProcess querier = start("querier", kafka + pull);
         awaitDayFile();
+        long catalog = cachedBytesOfCatalog();
         Eventually.passes(
                 "the caches are filled",
                 () -> {
                     scan(frontend);
+                    readIndex(frontend);
                     assertThat(filledCaches(frontend)).contains("index", "frontend-search");
                     assertThat(filledCaches(querier)).contains("parquet-columns", "parquet-footer");
+                    assertThat(cachedBytes(querier).get("index")).isGreaterThan(catalog);
                 });
 
         if (cause.equals("redaction")) {
@@ -168,8 +174,30 @@ class IndexingTest {
                     kafka + "overrides: {defaults: {compaction: {block_retention: 1h}}}");
         }
 
+        // The catalog names only files and blocks. It is kept in case the bucket stops responding.
         for (TempoProcess process : List.of(frontend, querier, worker)) {
-            Eventually.passes("it has polled", () -> assertThat(filledCaches(process)).isEmpty());
+            Eventually.passes(
+                    "at most the catalog is left",
+                    () -> {
+                        assertThat(filledCaches(process)).isSubsetOf("index");
+                        assertThat(cachedBytes(process).get("index")).isLessThanOrEqualTo(catalog);
+                    });
+        }
+    }
+
+    private long cachedBytesOfCatalog() {
+        SimpleMeterRegistry metrics = new SimpleMeterRegistry();
+        IndexStore indexes = new IndexStore(store, 1 << 20);
+        indexes.bindMetrics(metrics);
+        assertThat(indexes.catalog(TENANT).entries()).hasSize(4);
+        return (long) metrics.get("tempodb_cache_bytes").gauge().value();
+    }
+
+    private static void readIndex(TempoProcess process) throws Exception {
+        try (TempoClient client = new TempoClient(process.httpPort(), 0)) {
+            client.json(
+                    "/api/v2/search/tag/name/values?start=%d&end=%d"
+                            .formatted(DAY.getEpochSecond(), DAY.getEpochSecond() + 86_400));
         }
     }
 
@@ -195,12 +223,18 @@ class IndexingTest {
 
     /** The roles of the caches that are not empty. */
     private static List<String> filledCaches(TempoProcess process) throws Exception {
+        return List.copyOf(Maps.filterValues(cachedBytes(process), bytes -> bytes > 0).keySet());
+    }
+
+    private static Map<String, Long> cachedBytes(TempoProcess process) throws Exception {
         try (TempoClient client = new TempoClient(process.httpPort(), 0)) {
-            return Pattern.compile("tempodb_cache_bytes\\{role=\"(.+)\"} [1-9]")
+            return Pattern.compile("tempodb_cache_bytes\\{role=\"(.+)\"} (.+)")
                     .matcher(client.get("/metrics").body())
                     .results()
-                    .map(match -> match.group(1))
-                    .toList();
+                    .collect(
+                            Collectors.toMap(
+                                    match -> match.group(1),
+                                    match -> (long) Double.parseDouble(match.group(2))));
         }
     }
 
