@@ -1,12 +1,12 @@
 package io.tempo.querier;
 
+import com.google.common.base.Throwables;
+
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.tasks.RateLimitedLogger;
 import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.JobWork;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -18,14 +18,18 @@ import java.util.UUID;
 /** Collects the read errors of one job, which make its result partial. Thread-safe. */
 final class ReadErrors {
 
-    private static final Logger log = LoggerFactory.getLogger(ReadErrors.class);
+    private static final RateLimitedLogger WARNINGS = new RateLimitedLogger(ReadErrors.class);
 
     private final List<String> problems = new ArrayList<>();
     private final Set<UUID> gone = new LinkedHashSet<>();
 
     /** Records that part of a block could not be read. */
     synchronized void add(Exception e) {
-        log.warn("a block could not be read: {}", e.getMessage());
+        // By the kind of failure, since an outage of the bucket affects every block.
+        WARNINGS.warn(
+                Throwables.getRootCause(e).getClass(),
+                "a block could not be read: {}",
+                e.getMessage());
         problems.add(e.getMessage());
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof NoSuchObjectException missing) {
