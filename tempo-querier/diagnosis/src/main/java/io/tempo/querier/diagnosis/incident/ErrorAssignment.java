@@ -64,6 +64,11 @@ final class ErrorAssignment {
         return claims.isConfirmed(anomaly);
     }
 
+    /** See {@link ErrorClaims#areUncertain}. */
+    boolean isUncertain() {
+        return claims.areUncertain(claimed(), rated.rivals());
+    }
+
     private Map<String, Claim> claimed() {
         if (claimed == null) {
             claimed = claims.all();

@@ -13,7 +13,9 @@ import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -47,7 +49,11 @@ final class ErrorClaims {
         POOLED,
         /** It has an anomaly that would be no incident by itself. */
         MINOR_ANOMALY,
-        ANOMALY
+        ANOMALY;
+
+        private boolean isFromSum() {
+            return this == RELATED || this == UNEXPLAINED || this == POOLED;
+        }
     }
 
     private final DetectedIncident incident;
@@ -90,6 +96,44 @@ final class ErrorClaims {
         sums.forEach(sum -> addOtherOperations(claims, sum));
         named.forEach((error, anomaly) -> addBrokenCalls(claims, error, anomaly));
         return claims;
+    }
+
+    /**
+     * Returns whether some claimed errors may not be the incident's: they have no anomaly of their
+     * own, and their operation has many other messages, usual ones or those of {@code rivals}.
+     */
+    boolean areUncertain(Map<String, Claim> claims, List<DetectedIncident> rivals) {
+        Set<String> shared =
+                rivals.stream()
+                        .flatMap(rival -> rival.fault().anomalies().stream())
+                        .filter(one -> one.scope() == Anomaly.Scope.POOL)
+                        .flatMap(pool -> pool.buckets().keySet().stream())
+                        .map(key -> key.service() + " " + key.operation())
+                        .collect(Collectors.toSet());
+        Set<String> services = new HashSet<>();
+        // Only a service's earliest sum has none of the fault's own errors before it.
+        return confirmedAnomalies().stream()
+                .filter(sum -> sum.scope() != Anomaly.Scope.SINGLE)
+                .sorted(Comparator.comparingInt(Anomaly::from))
+                .filter(sum -> services.add(sum.subject().service()))
+                .anyMatch(
+                        sum ->
+                                errorsIn(sum.subject().service()).stream()
+                                        .filter(
+                                                error ->
+                                                        claims.getOrDefault(
+                                                                        error.id(), Claim.ANOMALY)
+                                                                .isFromSum())
+                                        .map(error -> error.key().operation())
+                                        .distinct()
+                                        .anyMatch(
+                                                operation ->
+                                                        shared.contains(
+                                                                        sum.subject().service()
+                                                                                + " "
+                                                                                + operation)
+                                                                || rates.hadManyErrors(
+                                                                        operation, sum)));
     }
 
     /** Returns the IDs of all errors that the incident's anomalies count, even as usual ones. */

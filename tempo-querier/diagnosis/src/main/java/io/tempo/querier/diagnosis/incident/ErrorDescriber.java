@@ -109,11 +109,12 @@ final class ErrorDescriber {
                 affected.routes());
     }
 
-    private static Findings.Requests requestsOf(
-            List<ErrorReport.Group> own, List<ErrorReport.Group> shown, ErrorAnomaly cause) {
+    private Findings.Requests requestsOf(
+            List<ErrorReport.Group> own, List<ErrorReport.Group> shown, ErrorAnomaly cause)
+            throws InterruptedException {
         return new Findings.Requests(
                 countOf(own, cause),
-                own.stream().anyMatch(ErrorReport.Group::estimated),
+                own.stream().anyMatch(ErrorReport.Group::estimated) || assignment().isUncertain(),
                 Findings.mostFirst(own.stream().flatMap(group -> group.roots().stream())),
                 shown.stream().mapToLong(ErrorReport.Group::firstUnixMs).min().orElseThrow(),
                 shown.stream().mapToLong(ErrorReport.Group::lastUnixMs).max().orElseThrow());

@@ -36,10 +36,13 @@ final class ErrorPools {
     private static final int OUTLIER_FACTOR = 10;
 
     /** The log-likelihood ratio that sets an error apart from its pool, before multiple testing. */
-    private static final double SIGNIFICANT = 7;
+    static final double SIGNIFICANT = 7;
 
     /** So many similar bursts of different errors are one fault whose message changes over time. */
     private static final int MANY_BURSTS = 8;
+
+    /** How often a pool is halved into separate faults; more parts are one fault that changes. */
+    private static final int MAX_SPLITS = 2;
 
     private static final Comparator<Anomaly> WORST_FIRST =
             Comparator.comparingDouble(pool -> -pool.harm());
@@ -75,6 +78,10 @@ final class ErrorPools {
 
     /** The errors of a pool have one service and dependency, and so one culprit. */
     private static SeriesKey subjectOf(SeriesKey error) {
+        return subjectOf(error, Anomaly.Scope.POOL_MARK + error.service());
+    }
+
+    private static SeriesKey subjectOf(SeriesKey error, String name) {
         return new SeriesKey(
                         error.service(),
                         "",
@@ -82,7 +89,7 @@ final class ErrorPools {
                         error.peer(),
                         "",
                         "",
-                        Anomaly.Scope.POOL_MARK + error.service(),
+                        name,
                         error.deployment(),
                         1,
                         error.isProbe())
@@ -106,7 +113,7 @@ final class ErrorPools {
             Set<SeriesKey> errors = unusualErrorsOf(pool);
             if (errors.size() >= LEAST_ERRORS) {
                 pools.add(pool);
-                addMembers(pool, errors, singles);
+                addMembers(pool, errors, withoutOtherFaults(singles, pool, found));
             }
         }
         series.forgetRoutes();
@@ -144,12 +151,75 @@ final class ErrorPools {
         if (rough.isEmpty()) {
             return rough;
         }
-        // The service's usual errors blur the start and the end.
+        // The service's usual errors blur the start and the end. Of an operation with many rare
+        // messages some always seem new, so only their sum tells whether they are usual.
+        Anomaly worst = rough.getFirst();
+        Map<Boolean, Set<String>> noisyByUsual =
+                similar.stream()
+                        .map(SeriesKey::operation)
+                        .distinct()
+                        .filter(operation -> rates.hadManyErrors(operation, worst))
+                        .collect(
+                                Collectors.partitioningBy(
+                                        operation -> rates.failsAsUsual(operation, worst),
+                                        Collectors.toSet()));
         List<SeriesKey> unusual =
                 similar.stream()
-                        .filter(key -> !rates.isUsual(key.error(), rough.getFirst()))
+                        .filter(key -> !rates.isUsual(key.error(), worst))
+                        .filter(key -> !noisyByUsual.get(true).contains(key.operation()))
                         .toList();
-        return unusual.size() == similar.size() ? rough : detect(subject, unusual, from, to);
+        List<Anomaly> whole =
+                unusual.size() == similar.size() ? rough : detect(subject, unusual, from, to);
+        // Usual errors that remain in the pool must not become a fault of their own.
+        return noisyByUsual.get(false).isEmpty()
+                ? split(unusual, whole, MAX_SPLITS).orElse(whole)
+                : whole;
+    }
+
+    /**
+     * Returns the pools of each fault among some errors, which are {@code whole} if there is only
+     * one. Returns none unless each fault has several errors that begin and end together.
+     */
+    private Optional<List<Anomaly>> split(List<SeriesKey> keys, List<Anomaly> whole, int splits) {
+        if (whole.isEmpty() || unusualErrorsOf(whole.getFirst()).size() < LEAST_ERRORS) {
+            return Optional.empty();
+        }
+        Anomaly pool =
+                whole.stream()
+                        .filter(one -> one.subject().route().isEmpty())
+                        .findFirst()
+                        .orElse(whole.getFirst());
+        Set<SeriesKey> confined = ConfinedErrors.among(keys, pool, series);
+        if (confined.isEmpty() || splits == 0) {
+            return Optional.of(whole).filter(_ -> confined.isEmpty());
+        }
+        List<Anomaly> parts = new ArrayList<>();
+        for (boolean isConfined : List.of(false, true)) {
+            List<SeriesKey> some =
+                    keys.stream().filter(key -> confined.contains(key) == isConfined).toList();
+            SeriesKey subject =
+                    subjectOf(
+                            pool.subject(),
+                            pool.subject().error() + (isConfined ? "/" + splits : ""));
+            Optional<List<Anomaly>> part =
+                    split(some, detect(subject, some, pool.from(), pool.to()), splits - 1);
+            if (part.isEmpty()) {
+                return part;
+            }
+            parts.addAll(part.get());
+        }
+        return Optional.of(parts);
+    }
+
+    private static List<Anomaly> withoutOtherFaults(
+            List<Anomaly> singles, Anomaly pool, List<Anomaly> all) {
+        Set<SeriesKey> others =
+                all.stream()
+                        .filter(other -> other.overlaps(pool) && !other.hasSubjectOf(pool))
+                        .flatMap(other -> other.buckets().keySet().stream())
+                        .filter(key -> !pool.buckets().containsKey(key))
+                        .collect(Collectors.toSet());
+        return singles.stream().filter(one -> !others.containsAll(one.buckets().keySet())).toList();
     }
 
     private List<Anomaly> detect(SeriesKey subject, List<SeriesKey> keys, int from, int to) {

@@ -9,6 +9,7 @@ import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
@@ -18,8 +19,11 @@ final class ErrorRates {
     /** Errors explain an anomaly if they make up this share of its extra failures. */
     private static final double EXPLAINED_SHARE = 0.8;
 
+    private static final int MANY_ERRORS = 8;
+
     private final SeriesSet series;
     private final Map<String, ListMultimap<String, SeriesKey>> keysByService = new HashMap<>();
+    private final Map<String, ListMultimap<String, SeriesKey>> keysByOperation = new HashMap<>();
 
     ErrorRates(SeriesSet series) {
         this.series = series;
@@ -40,7 +44,41 @@ final class ErrorRates {
      * anomaly as during it.
      */
     boolean isUsual(String error, Anomaly anomaly) {
-        TimeSeries errors = of(anomaly.subject().service(), error);
+        return isUsual(of(anomaly.subject().service(), error), anomaly);
+    }
+
+    /**
+     * Returns whether an operation has had many different errors in the hour before an anomaly. Its
+     * usual errors are then too rare to be told from a fault's new ones.
+     */
+    boolean hadManyErrors(String operation, Anomaly anomaly) {
+        int from = anomaly.from();
+        return keysIn(operation, anomaly).stream()
+                        .filter(
+                                key ->
+                                        series.sum(List.of(key)).stored(from - TimeGrid.USUAL, from)
+                                                > 0)
+                        .map(SeriesKey::error)
+                        .distinct()
+                        .limit(MANY_ERRORS)
+                        .count()
+                == MANY_ERRORS;
+    }
+
+    /** As {@link #isUsual(String, Anomaly)}, for the sum of an operation's errors. */
+    boolean failsAsUsual(String operation, Anomaly anomaly) {
+        return isUsual(series.sum(keysIn(operation, anomaly)), anomaly);
+    }
+
+    private List<SeriesKey> keysIn(String operation, Anomaly anomaly) {
+        return keysByOperation
+                .computeIfAbsent(
+                        anomaly.subject().service(),
+                        service -> Multimaps.index(keysOf(service).values(), SeriesKey::operation))
+                .get(operation);
+    }
+
+    private boolean isUsual(TimeSeries errors, Anomaly anomaly) {
         TimeSeries requests = series.requestsTo(anomaly.subject().ofAllRoutes());
         int from = anomaly.from();
         double before = errors.between(from - TimeGrid.USUAL, from).requests();

@@ -93,6 +93,45 @@ class FailedRequestsProperties {
     }
 
     @Example
+    void overlappingFaultsWithManyMessagesStayApartInOneOperation() throws Exception {
+        Planted prices = new Planted(700, 1100, 0.3, messages(random, 20));
+        Planted users = new Planted(950, 1400, 0.3, lockedUsers("serve", 20));
+
+        assertCounts(traffic.add(SECONDS, 4, prices, users).incidents(""), prices, users);
+        assertThat(traffic.critical()).hasSize(2);
+    }
+
+    @Example
+    void aShortFaultWithManyMessagesStaysApartFromOneInAnotherOperation() throws Exception {
+        Planted prices = new Planted(700, 1100, 0.3, messages(random, 144));
+        Planted users = new Planted(850, 950, 0.3, lockedUsers("login", 144));
+        Planted logins = new Planted(0, SECONDS, 0.2, _ -> in("login", ""));
+
+        assertCounts(traffic.add(SECONDS, 4, prices, users, logins).incidents(""), prices, users);
+    }
+
+    @Example
+    void manyUsualMessagesOfAnotherOperationAreNotCounted() throws Exception {
+        Planted prices = new Planted(700, 1100, 0.3, messages(random, 144));
+        Planted usual = new Planted(0, SECONDS, 0.03, lockedUsers("login", 144));
+        Planted logins = new Planted(0, SECONDS, 0.2, _ -> in("login", ""));
+
+        assertCounts(traffic.add(SECONDS, 4, prices, usual, logins).incidents(""), prices);
+    }
+
+    @Example
+    void manyUsualMessagesOfTheSameOperationMakeTheCountAnEstimate() throws Exception {
+        Planted prices = new Planted(700, 1100, 0.3, messages(random, 144));
+        Planted usual = new Planted(0, SECONDS, 0.03, lockedUsers("serve", 144));
+
+        List<Incident> found = traffic.add(SECONDS, 4, prices, usual).incidents("");
+
+        assertThat(found).hasSize(1).allMatch(one -> one.impact().estimated());
+        assertThat(found.getFirst().impact().requests())
+                .isBetween(prices.failed(), prices.failed() + usual.failed() / 3);
+    }
+
+    @Example
     void aFaultInManyOperationsIsOneIncident() throws Exception {
         IntFunction<Call> broken =
                 _ -> {
@@ -284,6 +323,10 @@ class FailedRequestsProperties {
 
     private static IntFunction<Call> messages(Random random, int products) {
         return _ -> request("no price for " + word(random.nextInt(products)));
+    }
+
+    private IntFunction<Call> lockedUsers(String route, int users) {
+        return _ -> in(route, "user " + word(random.nextInt(users)) + " is locked");
     }
 
     private static IntFunction<Call> timeouts(Random random, double lostCallees) {
