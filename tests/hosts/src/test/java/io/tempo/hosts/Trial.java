@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 final class Trial {
 
     private static final int CALM_SECONDS = 15;
-    private static final int MAX_RECOVERY_SECONDS = 30;
+    private static final int MAX_RECOVERY_SECONDS = 20;
     private static final Pattern WARNING = Pattern.compile("level=(warn|error)");
 
     /** Begins a fault. */
