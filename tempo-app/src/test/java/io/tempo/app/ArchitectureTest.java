@@ -297,8 +297,8 @@ class ArchitectureTest {
 
         String known =
                 """
-                AzureConnection BackendWorker BucketOutput BucketProbe CatalogCache ClockSteps
-                Concurrently ConfigurationCheck
+                AzureConnection BackendWorker BucketAddresses BucketOutput BucketProbe CatalogCache
+                ClockSteps Concurrently ConfigurationCheck
                 CredentialSource DemoTraffic DistributorGroup Fetcher FileConversion Forwarder
                 Forwarders FrontendPullers GrpcReceiver HedgedReads HostLookup IncidentAlerts IndexReads
                 IngestThreads JobPuller JwtVerifier KafkaBacklog KafkaConnection KafkaLiveStore

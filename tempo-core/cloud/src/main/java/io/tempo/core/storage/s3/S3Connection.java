@@ -3,9 +3,12 @@ package io.tempo.core.storage.s3;
 import io.tempo.core.config.S3Config;
 import io.tempo.core.proxy.ForwardProxy;
 import io.tempo.core.proxy.HttpProxies;
+import io.tempo.core.storage.bucket.BucketAddresses;
 import io.tempo.core.storage.bucket.RequestMetrics;
 import io.tempo.core.tls.ClientTls;
 
+import org.apache.hc.client5.http.DnsResolver;
+import org.apache.hc.client5.http.SystemDefaultDnsResolver;
 import org.apache.hc.client5.http.auth.AuthScope;
 import org.apache.hc.client5.http.auth.UsernamePasswordCredentials;
 import org.apache.hc.client5.http.impl.auth.BasicCredentialsProvider;
@@ -47,7 +50,9 @@ import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.S3Configuration;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Proxy;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -127,6 +132,7 @@ final class S3Connection {
                         .connectionTimeout(CONNECT_TIMEOUT)
                         .connectionAcquisitionTimeout(ACQUIRE_TIMEOUT)
                         .socketTimeout(tuning.silence())
+                        .dnsResolver(resolver(new BucketAddresses()))
                         .tcpKeepAlive(true);
         HttpProxies proxies = tuning.proxies();
         if (proxies.hasProxy(!config.insecure())) {
@@ -139,6 +145,15 @@ final class S3Connection {
             }
         }
         return new ReplaceablePool(() -> new ProxyHeaders(builder.build(), proxies));
+    }
+
+    private static DnsResolver resolver(BucketAddresses addresses) {
+        return new SystemDefaultDnsResolver() {
+            @Override
+            public InetAddress[] resolve(String host) throws UnknownHostException {
+                return addresses.resolve(host);
+            }
+        };
     }
 
     /** The SDK itself reads only {@code HTTP_PROXY}, and no ranges in {@code NO_PROXY}. */
