@@ -37,6 +37,7 @@ enum Event {
 
     CHANGE_POLICY(4, model -> model.retention.changePolicy()),
     CHANGE_QUERY_OF_RULE(2, model -> model.retention.changeQueryOfRule()),
+    UPGRADE_WITH_CHANGED_RULE(0, model -> model.retention.upgradeWithChangedRule()),
     MISTYPE_POLICY(1, model -> model.retention.mistypePolicy()),
 
     REDACT_BY_ID(3, model -> model.hasEffect = model.redactions.redactById()),

@@ -59,6 +59,14 @@ record Policy(Duration blocks, List<Rule> rules) {
         return Optional.of(new Policy(blocks, changed)).filter(_ -> rules.contains(health));
     }
 
+    /** A policy whose rule has an aggregate, which version 0.11 computed differently. */
+    static Policy withAnAggregate() {
+        Rule health = RULES.getFirst();
+        String query =
+                "({ name = \"GET /health\" } | count() > 0) || ({ false } | sum(span.size) > 0)";
+        return new Policy(LONGEST, List.of(new Rule(query, health.matches, health.retention)));
+    }
+
     /** The retention of a trace with these spans. Log records do not count. */
     Duration retention(List<ModelSpan> spans) {
         return rules.stream()

@@ -1,8 +1,11 @@
 package io.tempo.lifecycle;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.common.collect.Comparators;
 
 import io.tempo.lifecycle.ModelSpan.State;
+import io.tempo.simulation.SimulatedProcess;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -147,6 +150,47 @@ final class RetentionEvents {
         model.oracle.isMistaken = false;
         model.oracle.setPolicy(tenant, model.oracle.policy(tenant));
         model.query(Model.TENANTS.getFirst(), false).checkSome(3);
+    }
+
+    /** The scheduler finds the state of version 0.11, in which a rule matched other traces. */
+    void upgradeWithChangedRule() {
+        String tenant = Model.TENANTS.getFirst();
+        setPolicy(tenant, Policy.withAnAggregate());
+        // Any delay for the new policy ends first.
+        model.pass(Oracle.BULK_DELETE_DELAY.plus(Model.LONG_TICK));
+        model.senders.send(model.senders.newRequests(tenant, 30));
+        model.flush();
+        List<ModelSpan> kept =
+                model.oracle.spans(tenant).stream()
+                        .filter(
+                                span ->
+                                        model.oracle.mustBeKept(span)
+                                                && span.latestArrival.isAfter(
+                                                        model.now().minus(Model.LONG_TICK)))
+                        .toList();
+
+        List<String> schedulers =
+                model.deployment.processes("backend-scheduler").stream()
+                        .map(SimulatedProcess::name)
+                        .toList();
+        schedulers.forEach(model.deployment::stop);
+        String key = "backend-scheduler.json";
+        String state =
+                new String(model.read(key), UTF_8)
+                        .replaceAll(",\\s*\"checkedQueries\"\\s*:\\s*true", "");
+        model.deployment.storage().write(key, state.getBytes(UTF_8));
+        schedulers.forEach(model.deployment::start);
+        model.runFor(Duration.ofMinutes(15));
+        model.oracle.delayDeletionFrom(model.now().plus(Model.LONG_TICK));
+        model.pass(Duration.ofHours(20));
+
+        model.hasEffect = kept.stream().anyMatch(model.oracle::mayHaveExpired);
+        QueryChecks checks = model.query(tenant, false);
+        for (ModelSpan span : kept) {
+            if (!checks.isVisible(span)) {
+                throw new AssertionError("deleted by a changed rule without a delay: " + span);
+            }
+        }
     }
 
     /** With steady traffic and one policy, the bucket stops growing. */

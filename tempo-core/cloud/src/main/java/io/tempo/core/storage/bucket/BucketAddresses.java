@@ -1,6 +1,5 @@
 package io.tempo.core.storage.bucket;
 
-
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
