@@ -10,6 +10,7 @@ import { serviceLink } from '../../parts/services';
 import { stagesOf } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
 import { pause } from '../../state/clock';
+import { useBannerForMessage } from '../../state/missing';
 import type { Range } from '../../state/range';
 import { addressOf, linkTo, type View } from '../../state/url';
 import { newestFirst, Results } from '../search/Results';
@@ -137,6 +138,7 @@ function Traces({ incident, during }: { incident: Incident; during: Range }) {
     [search.q, range.start, range.end],
     { inBackground: true },
   );
+  const limits = useBannerForMessage(found?.message);
   return (
     <section class="own-traces">
       <h3>
@@ -147,7 +149,7 @@ function Traces({ incident, during }: { incident: Incident; during: Range }) {
       </h3>
       {failure !== undefined && <Problem failure={failure} />}
       {!found && failure === undefined && <Loading text="Searching …" />}
-      {found?.message && <p class="hint">{visible(`The list is partial: ${found.message}.`)}</p>}
+      {limits && <p class="hint">{visible(`The list is partial: ${limits}.`)}</p>}
       {found && <Results traces={newestFirst(found.traces ?? [])} view={search} />}
     </section>
   );

@@ -4,6 +4,7 @@ import { Copy } from '../../parts/Parts';
 import { QueryBar } from '../../query/QueryBar';
 import { calculates, measures } from '../../query/stages';
 import { useTicks } from '../../state/clock';
+import { useBannerForMessage } from '../../state/missing';
 import { rangeOf, type Range } from '../../state/range';
 import { addressOf, change, linkTo, useView, type View } from '../../state/url';
 import { later } from '../../parts/later';
@@ -89,10 +90,11 @@ export function Search() {
   const [newer, older] = newestFirst(traces.filter(({ traceID }) => chosen.includes(traceID)));
   const { completedJobs = 0, totalJobs = 0 } = answer.metrics ?? {};
 
+  const limits = useBannerForMessage(answer.message);
   const status = cancelled ? (
     <span>The search was cancelled before it had looked everywhere.</span>
   ) : (
-    !running && answer.message && <span>{`The list is partial: ${answer.message}.`}</span>
+    !running && answer.message && <span>{`The list is partial${limits && `: ${limits}`}.`}</span>
   );
   return (
     <>

@@ -6,6 +6,7 @@ import { count, signed } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
 import { spansWith } from '../../query/words';
 import { useAnswer } from '../../state/answer';
+import { useBannerForMessage } from '../../state/missing';
 import { currentSettings } from '../../state/settings';
 import { change, currentView, linkTo, useView } from '../../state/url';
 import { receivedIn, useCompleted } from '../../trace/completing';
@@ -104,6 +105,7 @@ function Loaded({ open, isRefined, added }: { open: OpenTrace; isRefined: boolea
   }, [trace, folding, only, matches, selected, view.framework]);
   const window = useMemo(() => windowOf(view.zoom, trace.duration), [trace, view.zoom]);
 
+  const partial = useBannerForMessage(open.trace.partial);
   const { value: diagnosis = {}, failure: undiagnosed } = useAnswer((signal) => open.diagnosis(signal), [open.analyst]);
   const errors = useMemo(() => errorsIn(trace), [trace]);
   const origin = diagnosis.cause ?? diagnosis.otherErrors?.[0];
@@ -171,7 +173,7 @@ function Loaded({ open, isRefined, added }: { open: OpenTrace; isRefined: boolea
       )}
       <FailedConsumers open={open} />
       {isRefined && <Repeats open={open} />}
-      {notesOn(open).map((text) => (
+      {notesOn(open, partial).map((text) => (
         <p class="note">{text}</p>
       ))}
       <div class="tools">
@@ -285,10 +287,10 @@ function Choices({
 const MOST_MOVES = 4;
 
 /** Notices about the trace: missing parts, and adjustments that were made. */
-export function notesOn({ trace, moves }: OpenTrace): string[] {
+export function notesOn({ trace, moves }: OpenTrace, partial: string): string[] {
   const notes: string[] = [];
-  if (trace.partial) {
-    notes.push(visible(trace.partial));
+  if (partial) {
+    notes.push(visible(partial));
   }
   if (trace.absent > 0) {
     const root = trace.absent === 1 && trace.status[0] === ABSENT;

@@ -56,7 +56,7 @@ class OutageTest {
                             data,
                             "target: querier",
                             ADDRESSES.formatted(closed, frontend.grpcPort()))) {
-                for (String page : List.of("explore", "errors", "map", "incidents")) {
+                for (String page : List.of("search", "explore", "errors", "map", "incidents")) {
                     browser.open(frontend.address("/ui/?p=" + page));
                     browser.see(".outage", "Kafka does not respond. The spans of the last minutes");
                     assertThat(browser.count(".outage summary")).isOne();
