@@ -254,7 +254,7 @@ final class PeerParts implements RecentParts {
             peer.leave();
         } catch (IOException e) {
             shell.stoppedIncompletely(
-                    "stopping without having left the other instances: " + e.getMessage());
+                    "this replica could not leave the cluster cleanly: " + e.getMessage());
         }
     }
 }

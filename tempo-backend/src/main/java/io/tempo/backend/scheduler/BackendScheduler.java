@@ -122,7 +122,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         this.reporter =
                 inTurn(
                         "redaction-reports",
-                        "redactions may not cover this process's recent spans",
+                        "reporting redaction progress failed, so redactions may not cover this process's recent spans; will retry",
                         () -> local.report(state));
         this.diskWatch =
                 inTurn(
@@ -429,7 +429,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
                 local.deregister(state);
             } catch (IOException e) {
                 LOG.warn(
-                        "the next redaction will wait for this process: {}",
+                        "cannot deregister from the backend-scheduler, so the next redaction will wait for this process: {}",
                         FileFailure.describe(e));
             }
         }

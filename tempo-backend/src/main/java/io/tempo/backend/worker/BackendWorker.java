@@ -174,7 +174,7 @@ public final class BackendWorker implements AutoCloseable {
             (e instanceof ProtocolException ? metrics.badJobs : metrics.callRetries).increment();
             String reason = String.valueOf(FileFailure.describe(e));
             if (!reason.equals(problem)) {
-                LOG.warn("cannot get jobs from the backend-scheduler: {}", reason);
+                LOG.warn("cannot get jobs from the backend-scheduler, will retry: {}", reason);
                 problem = reason;
             }
             return Optional.empty();
