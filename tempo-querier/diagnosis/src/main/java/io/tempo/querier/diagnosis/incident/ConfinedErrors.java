@@ -11,45 +11,66 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Finds errors that occur only in a part of their pool's time, as those of a second fault do.
  *
  * <p>If a window has the share p of a single fault's failures, the chance that some k of its N
- * errors have all their n failures in it is at most C(N, k) p<sup>n</sup> (the union bound).
+ * errors have all their n occurrences in it is at most C(N, k) p<sup>n</sup> (the union bound).
  */
 final class ConfinedErrors {
 
     /** A pool's time is divided into at most this many parts, which limits the windows to test. */
     private static final int MAX_BOUNDS = 64;
 
-    /** One error, or all errors of one operation. */
-    private record Group(Collection<SeriesKey> keys, TimeSeries failures, double total) {}
+    /**
+     * One error, or all errors of one operation.
+     *
+     * @param occurrences counts an error once per step, since retries are not independent
+     * @param routes the requests to each route that has these errors
+     */
+    private record Group(
+            Collection<SeriesKey> keys,
+            TimeSeries failures,
+            double total,
+            long occurrences,
+            List<TimeSeries> routes) {
+
+        static Group of(Collection<SeriesKey> keys, Anomaly pool, SeriesSet series) {
+            long occurrences = 0;
+            for (SeriesKey key : keys) {
+                TimeSeries error = series.sum(List.of(key));
+                occurrences +=
+                        IntStream.range(pool.from(), pool.to())
+                                .filter(step -> error.stored(step, step + 1) > 0)
+                                .count();
+            }
+            TimeSeries failures = series.sum(keys);
+            return new Group(
+                    keys,
+                    failures,
+                    failures.stored(pool.from(), pool.to()),
+                    occurrences,
+                    keys.stream().map(series::requestsTo).distinct().toList());
+        }
+
+        double requests(int from, int to) {
+            return routes.stream().mapToDouble(route -> route.stored(from, to)).sum();
+        }
+    }
 
     private ConfinedErrors() {}
 
-    /** Returns those of a pool's keys that are confined to one window; none if that is chance. */
-    static Set<SeriesKey> among(List<SeriesKey> keys, Anomaly pool, SeriesSet series) {
-        // Operations come first, since a rare error of the other fault can fall into the window.
-        Set<SeriesKey> operations = among(keys, pool, series, SeriesKey::operation);
-        return operations.isEmpty() ? among(keys, pool, series, SeriesKey::error) : operations;
-    }
-
-    private static Set<SeriesKey> among(
+    /** Returns the keys of the groups that are confined to one window; none if that is chance. */
+    static Set<SeriesKey> among(
             List<SeriesKey> keys,
             Anomaly pool,
             SeriesSet series,
             Function<SeriesKey, String> groupOf) {
         List<Group> groups =
                 Multimaps.index(keys, groupOf::apply).asMap().values().stream()
-                        .map(
-                                some -> {
-                                    TimeSeries failures = series.sum(some);
-                                    return new Group(
-                                            some,
-                                            failures,
-                                            failures.stored(pool.from(), pool.to()));
-                                })
+                        .map(some -> Group.of(some, pool, series))
                         .filter(group -> group.total > 0)
                         .toList();
         TimeSeries all = series.sum(keys);
@@ -59,12 +80,16 @@ final class ConfinedErrors {
         for (int from = pool.from(); from < pool.to(); from += stride) {
             for (int to = pool.to(); to > from; to -= stride) {
                 List<Group> confined = confinedTo(from, to, groups);
-                double logShare =
-                        Math.log(all.stored(from, to) / all.stored(pool.from(), pool.to()));
+                double share = all.stored(from, to) / all.stored(pool.from(), pool.to());
                 double score = 0;
                 for (int k = 0; k < confined.size(); k++) {
+                    Group group = confined.get(k);
+                    // A route can fail only while it has requests.
+                    double traffic =
+                            group.requests(from, to)
+                                    / Math.max(1, group.requests(pool.from(), pool.to()));
                     score -=
-                            confined.get(k).total * logShare
+                            (double) group.occurrences * Math.log(Math.max(share, traffic))
                                     + Math.log((groups.size() - k) / (k + 1.0));
                 }
                 if (score > bestScore) {

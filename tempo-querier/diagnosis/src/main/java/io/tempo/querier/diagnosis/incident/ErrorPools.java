@@ -41,6 +41,8 @@ final class ErrorPools {
     /** So many similar bursts of different errors are one fault whose message changes over time. */
     private static final int MANY_BURSTS = 8;
 
+    private static final int DISPERSION_PERIODS = 8;
+
     /** How often a pool is halved into separate faults; more parts are one fault that changes. */
     private static final int MAX_SPLITS = 2;
 
@@ -170,17 +172,18 @@ final class ErrorPools {
                         .toList();
         List<Anomaly> whole =
                 unusual.size() == similar.size() ? rough : detect(subject, unusual, from, to);
-        // Usual errors that remain in the pool must not become a fault of their own.
-        return noisyByUsual.get(false).isEmpty()
-                ? split(unusual, whole, MAX_SPLITS).orElse(whole)
-                : whole;
+        return split(unusual, whole, noisyByUsual.get(false), MAX_SPLITS).orElse(whole);
     }
 
     /**
      * Returns the pools of each fault among some errors, which are {@code whole} if there is only
      * one. Returns none unless each fault has several errors that begin and end together.
+     *
+     * @param noisy the operations with many usual errors, which must not become a fault of their
+     *     own
      */
-    private Optional<List<Anomaly>> split(List<SeriesKey> keys, List<Anomaly> whole, int splits) {
+    private Optional<List<Anomaly>> split(
+            List<SeriesKey> keys, List<Anomaly> whole, Set<String> noisy, int splits) {
         if (whole.isEmpty() || unusualErrorsOf(whole.getFirst()).size() < LEAST_ERRORS) {
             return Optional.empty();
         }
@@ -189,11 +192,18 @@ final class ErrorPools {
                         .filter(one -> one.subject().route().isEmpty())
                         .findFirst()
                         .orElse(whole.getFirst());
-        Set<SeriesKey> confined = ConfinedErrors.among(keys, pool, series);
+        // Operations come first, since a rare error of the other fault can fall into the window.
+        Set<SeriesKey> operations = ConfinedErrors.among(keys, pool, series, SeriesKey::operation);
+        boolean byMessage =
+                operations.isEmpty()
+                        && keys.stream().noneMatch(key -> noisy.contains(key.operation()));
+        Set<SeriesKey> confined =
+                byMessage ? ConfinedErrors.among(keys, pool, series, SeriesKey::error) : operations;
         if (confined.isEmpty() || splits == 0) {
             return Optional.of(whole).filter(_ -> confined.isEmpty());
         }
         List<Anomaly> parts = new ArrayList<>();
+        List<Anomaly> halves = new ArrayList<>();
         for (boolean isConfined : List.of(false, true)) {
             List<SeriesKey> some =
                     keys.stream().filter(key -> confined.contains(key) == isConfined).toList();
@@ -201,14 +211,43 @@ final class ErrorPools {
                     subjectOf(
                             pool.subject(),
                             pool.subject().error() + (isConfined ? "/" + splits : ""));
-            Optional<List<Anomaly>> part =
-                    split(some, detect(subject, some, pool.from(), pool.to()), splits - 1);
+            List<Anomaly> half = detect(subject, some, pool.from(), pool.to());
+            Optional<List<Anomaly>> part = split(some, half, noisy, splits - 1);
             if (part.isEmpty()) {
                 return part;
             }
             parts.addAll(part.get());
+            halves.add(half.getFirst());
         }
-        return Optional.of(parts);
+        return byMessage && replaceEachOther(halves.getFirst(), halves.getLast(), pool)
+                ? Optional.empty()
+                : Optional.of(parts);
+    }
+
+    /**
+     * Returns whether the error rate fails to rise while two parts of a pool overlap. Separate
+     * faults add up, whereas one fault's new messages replace its earlier ones.
+     */
+    private boolean replaceEachOther(Anomaly one, Anomaly other, Anomaly pool) {
+        int from = Math.max(one.from(), other.from());
+        int to = Math.min(one.to(), other.to());
+        if (to - from <= 1) {
+            // Consecutive faults can share a step.
+            return false;
+        }
+        TimeSeries all = series.sum(pool.buckets().keySet());
+        TimeSeries requests = series.requestsTo(pool.subject());
+        double rateOutside =
+                (all.stored(pool.from(), pool.to()) - all.stored(from, to))
+                        / Math.max(
+                                1,
+                                requests.stored(pool.from(), pool.to())
+                                        - requests.stored(from, to));
+        double smaller =
+                Math.min(
+                        series.sum(one.buckets().keySet()).stored(from, to),
+                        series.sum(other.buckets().keySet()).stored(from, to));
+        return all.stored(from, to) - rateOutside * requests.stored(from, to) < smaller / 2;
     }
 
     private static List<Anomaly> withoutOtherFaults(
@@ -259,7 +298,9 @@ final class ErrorPools {
         TimeSeries all = series.sum(pool.buckets().keySet());
         // Each error was searched for its most unusual period, which chance alone makes unusual.
         double steps = pool.to() - pool.from();
-        double significant = SIGNIFICANT + Math.log(errors.size() * steps * steps);
+        double significant =
+                dispersion(errors, pool, all)
+                        * (SIGNIFICANT + Math.log(errors.size() * steps * steps));
         List<Anomaly> bursts = new ArrayList<>();
         for (Anomaly one : candidates) {
             if (concentration(one, pool, all) < significant) {
@@ -280,6 +321,35 @@ final class ErrorPools {
                 poolOfMember.put(burst, pool);
             }
         }
+    }
+
+    /**
+     * Returns the factor by which a pool's errors vary more over time than independent failures do,
+     * as with retries. It is the median of Pearson's chi-squared per degree of freedom, and at
+     * least 1.
+     */
+    private double dispersion(Set<SeriesKey> errors, Anomaly pool, TimeSeries all) {
+        if (errors.size() < MANY_BURSTS) {
+            return 1;
+        }
+        int stride = Math.ceilDiv(pool.to() - pool.from(), DISPERSION_PERIODS);
+        List<Double> factors = new ArrayList<>();
+        for (SeriesKey key : errors) {
+            TimeSeries error = rates.of(key.service(), key.error());
+            double share =
+                    error.stored(pool.from(), pool.to()) / all.stored(pool.from(), pool.to());
+            double chiSquared = 0;
+            for (int from = pool.from(); from < pool.to(); from += stride) {
+                int to = Math.min(from + stride, pool.to());
+                double expected = share * all.stored(from, to);
+                chiSquared +=
+                        expected > 0
+                                ? Math.pow(error.stored(from, to) - expected, 2) / expected
+                                : 0;
+            }
+            factors.add(chiSquared / (DISPERSION_PERIODS - 1));
+        }
+        return Math.max(1, Quantiles.median().compute(factors));
     }
 
     /** The start and the end of a rare error are too vague to be compared with those of a pool. */

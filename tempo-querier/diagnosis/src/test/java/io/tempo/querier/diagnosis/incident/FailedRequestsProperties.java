@@ -132,6 +132,59 @@ class FailedRequestsProperties {
     }
 
     @Example
+    void manyUsualMessagesDoNotMergeTheFaultsOfTwoOperations() throws Exception {
+        Planted prices = new Planted(700, 1100, 0.3, messages(random, 30));
+        Planted users = new Planted(900, 1400, 0.3, lockedUsers("login", 30));
+        Planted usual = new Planted(0, SECONDS, 0.02, lockedUsers("serve", 100));
+        Planted logins = new Planted(0, SECONDS, 0.2, _ -> in("login", ""));
+
+        assertThat(traffic.add(SECONDS, 3, prices, users, usual, logins).critical()).hasSize(2);
+    }
+
+    @Example
+    void aRouteWithIntermittentTrafficIsNotASecondFault() throws Exception {
+        IntFunction<String> route =
+                second -> second % 450 < 120 && random.nextBoolean() ? "batch" : "list";
+        Planted users =
+                new Planted(
+                        700,
+                        1200,
+                        0.4,
+                        second -> lockedUsers(route.apply(second), 40).apply(second));
+        Planted healthy = new Planted(0, SECONDS, 1, second -> in(route.apply(second), ""));
+
+        assertCounts(traffic.add(SECONDS, 3, users, healthy).incidents(""), users);
+    }
+
+    @Example
+    void aFaultWhoseMessagesComeInBurstsIsOneIncident() throws Exception {
+        int[] products = random.ints(SECONDS, 0, 30).toArray();
+        Planted retried =
+                new Planted(
+                        700,
+                        1200,
+                        0.4,
+                        second -> request("no price for " + word(products[second / 4])));
+
+        assertCounts(traffic.add(SECONDS, 3, retried).incidents(""), retried);
+    }
+
+    @Example
+    void aFaultWhoseMessagesChangeGraduallyIsOneIncident() throws Exception {
+        Planted prices =
+                new Planted(
+                        700,
+                        1200,
+                        0.4,
+                        second ->
+                                request(
+                                        "no price for "
+                                                + word(random.nextInt(3 + (second - 700) / 10))));
+
+        assertCounts(traffic.add(SECONDS, 3, prices).incidents(""), prices);
+    }
+
+    @Example
     void aFaultInManyOperationsIsOneIncident() throws Exception {
         IntFunction<Call> broken =
                 _ -> {
