@@ -12,6 +12,7 @@ import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -42,6 +43,9 @@ final class ErrorPools {
     private static final int MANY_BURSTS = 8;
 
     private static final int DISPERSION_PERIODS = 8;
+
+    /** Above this {@link #dispersion}, errors are confined to a short time within one fault too. */
+    private static final double BURSTY = 2;
 
     /** How often a pool is halved into separate faults; more parts are one fault that changes. */
     private static final int MAX_SPLITS = 2;
@@ -219,7 +223,9 @@ final class ErrorPools {
             parts.addAll(part.get());
             halves.add(half.getFirst());
         }
-        return byMessage && replaceEachOther(halves.getFirst(), halves.getLast(), pool)
+        return byMessage
+                        && (dispersion(Collections.min(parts, WORST_FIRST)) > BURSTY
+                                || replaceEachOther(halves.getFirst(), halves.getLast(), pool))
                 ? Optional.empty()
                 : Optional.of(parts);
     }
@@ -298,12 +304,13 @@ final class ErrorPools {
         TimeSeries all = series.sum(pool.buckets().keySet());
         // Each error was searched for its most unusual period, which chance alone makes unusual.
         double steps = pool.to() - pool.from();
-        double significant =
-                dispersion(errors, pool, all)
-                        * (SIGNIFICANT + Math.log(errors.size() * steps * steps));
+        double significant = SIGNIFICANT + Math.log(errors.size() * steps * steps);
+        double dispersion = errors.size() < MANY_BURSTS ? 1 : dispersion(pool);
         List<Anomaly> bursts = new ArrayList<>();
         for (Anomaly one : candidates) {
-            if (concentration(one, pool, all) < significant) {
+            // A large burst may be a separate fault, however much the other errors vary.
+            boolean isSmall = MANY_BURSTS * one.harm() < pool.harm();
+            if (concentration(one, pool, all) < significant * (isSmall ? dispersion : 1)) {
                 poolOfMember.put(one, pool);
             } else {
                 bursts.add(one);
@@ -328,13 +335,11 @@ final class ErrorPools {
      * as with retries. It is the median of Pearson's chi-squared per degree of freedom, and at
      * least 1.
      */
-    private double dispersion(Set<SeriesKey> errors, Anomaly pool, TimeSeries all) {
-        if (errors.size() < MANY_BURSTS) {
-            return 1;
-        }
+    private double dispersion(Anomaly pool) {
+        TimeSeries all = series.sum(pool.buckets().keySet());
         int stride = Math.ceilDiv(pool.to() - pool.from(), DISPERSION_PERIODS);
         List<Double> factors = new ArrayList<>();
-        for (SeriesKey key : errors) {
+        for (SeriesKey key : unusualErrorsOf(pool)) {
             TimeSeries error = rates.of(key.service(), key.error());
             double share =
                     error.stored(pool.from(), pool.to()) / all.stored(pool.from(), pool.to());
@@ -349,7 +354,7 @@ final class ErrorPools {
             }
             factors.add(chiSquared / (DISPERSION_PERIODS - 1));
         }
-        return Math.max(1, Quantiles.median().compute(factors));
+        return factors.isEmpty() ? 1 : Math.max(1, Quantiles.median().compute(factors));
     }
 
     /** The start and the end of a rare error are too vague to be compared with those of a pool. */
