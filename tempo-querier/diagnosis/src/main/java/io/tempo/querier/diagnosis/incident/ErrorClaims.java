@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis.incident;
 
 import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Maps;
 import com.google.common.collect.Multimaps;
 import com.google.common.collect.Multiset;
 
@@ -8,12 +9,12 @@ import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
+import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.errors.CountedError;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -100,40 +101,36 @@ final class ErrorClaims {
 
     /**
      * Returns whether some claimed errors may not be the incident's: they have no anomaly of their
-     * own, and their operation has many other messages, usual ones or those of {@code rivals}.
+     * own, and their operation has other rare messages, usual ones or those of {@code rivals}.
      */
     boolean areUncertain(Map<String, Claim> claims, List<DetectedIncident> rivals) {
-        Set<String> shared =
+        Set<Operation> shared =
                 rivals.stream()
                         .flatMap(rival -> rival.fault().anomalies().stream())
                         .filter(one -> one.scope() == Anomaly.Scope.POOL)
                         .flatMap(pool -> pool.buckets().keySet().stream())
-                        .map(key -> key.service() + " " + key.operation())
+                        .map(key -> new Operation(key.service(), key.operation()))
                         .collect(Collectors.toSet());
-        Set<String> services = new HashSet<>();
         // Only a service's earliest sum has none of the fault's own errors before it.
-        return confirmedAnomalies().stream()
-                .filter(sum -> sum.scope() != Anomaly.Scope.SINGLE)
-                .sorted(Comparator.comparingInt(Anomaly::from))
-                .filter(sum -> services.add(sum.subject().service()))
-                .anyMatch(
-                        sum ->
-                                errorsIn(sum.subject().service()).stream()
-                                        .filter(
-                                                error ->
-                                                        claims.getOrDefault(
-                                                                        error.id(), Claim.ANOMALY)
-                                                                .isFromSum())
-                                        .map(error -> error.key().operation())
-                                        .distinct()
-                                        .anyMatch(
-                                                operation ->
-                                                        shared.contains(
-                                                                        sum.subject().service()
-                                                                                + " "
-                                                                                + operation)
-                                                                || rates.hadManyErrors(
-                                                                        operation, sum)));
+        Map<String, Anomaly> earliest = new HashMap<>();
+        for (Anomaly sum : confirmedAnomalies()) {
+            if (sum.scope() != Anomaly.Scope.SINGLE) {
+                earliest.merge(
+                        sum.subject().service(), sum, (a, b) -> a.from() <= b.from() ? a : b);
+            }
+        }
+        Set<Operation> seen = new HashSet<>();
+        for (String id : Maps.filterValues(claims, Claim::isFromSum).keySet()) {
+            ErrorKey key = byId.get(id).key();
+            Operation operation = new Operation(key.service(), key.operation());
+            Anomaly sum = earliest.get(key.service());
+            if (sum != null
+                    && seen.add(operation)
+                    && (shared.contains(operation) || rates.hadRareErrors(key.operation(), sum))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns the IDs of all errors that the incident's anomalies count, even as usual ones. */

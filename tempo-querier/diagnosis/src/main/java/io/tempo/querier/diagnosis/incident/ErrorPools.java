@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -56,6 +57,7 @@ final class ErrorPools {
     private final SeriesSet series;
     private final CallGraph graph;
     private final ErrorRates rates;
+    private final Set<String> errorsWithAnomaly;
     private final List<Anomaly> pools = new ArrayList<>();
     private final IdentityHashMap<Anomaly, Anomaly> poolOfMember = new IdentityHashMap<>();
 
@@ -69,6 +71,11 @@ final class ErrorPools {
                         .filter(one -> one.kind() == Anomaly.Kind.FAILURES)
                         .filter(one -> one.scope() == Anomaly.Scope.SINGLE)
                         .toList();
+        errorsWithAnomaly =
+                singles.stream()
+                        .filter(Anomaly::isHarmful)
+                        .map(one -> one.subject().error())
+                        .collect(Collectors.toSet());
         Multimaps.asMap(Multimaps.index(singles, one -> subjectOf(one.subject())))
                 .forEach(this::addPools);
     }
@@ -151,8 +158,8 @@ final class ErrorPools {
             return List.of();
         }
         double most = OUTLIER_FACTOR * Quantiles.median().compute(counts.values());
-        List<SeriesKey> similar =
-                keys.stream().filter(key -> counts.getOrDefault(key.error(), 0.0) <= most).toList();
+        Predicate<SeriesKey> isSimilar = key -> counts.getOrDefault(key.error(), 0.0) <= most;
+        List<SeriesKey> similar = keys.stream().filter(isSimilar).toList();
         List<Anomaly> rough = detect(subject, similar, from, to);
         if (rough.isEmpty()) {
             return rough;
@@ -170,12 +177,16 @@ final class ErrorPools {
                                         operation -> rates.failsAsUsual(operation, worst),
                                         Collectors.toSet()));
         List<SeriesKey> unusual =
-                similar.stream()
+                keys.stream()
+                        // Without an anomaly of its own, a frequent error would count nowhere.
+                        .filter(
+                                key ->
+                                        isSimilar.test(key)
+                                                || !errorsWithAnomaly.contains(key.error()))
                         .filter(key -> !rates.isUsual(key.error(), worst))
                         .filter(key -> !noisyByUsual.get(true).contains(key.operation()))
                         .toList();
-        List<Anomaly> whole =
-                unusual.size() == similar.size() ? rough : detect(subject, unusual, from, to);
+        List<Anomaly> whole = unusual.equals(similar) ? rough : detect(subject, unusual, from, to);
         return split(unusual, whole, noisyByUsual.get(false), MAX_SPLITS).orElse(whole);
     }
 

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.DoubleStream;
 
 /** Looks up single errors, which may be too rare for an anomaly, in series. Not thread-safe. */
 final class ErrorRates {
@@ -52,17 +53,26 @@ final class ErrorRates {
      * usual errors are then too rare to be told from a fault's new ones.
      */
     boolean hadManyErrors(String operation, Anomaly anomaly) {
-        int from = anomaly.from();
+        return countsBefore(operation, anomaly).limit(MANY_ERRORS).count() == MANY_ERRORS;
+    }
+
+    /**
+     * Returns whether an operation is likely to have usual errors that the hour before an anomaly
+     * has not shown: it had many, or one that occurred only once (the Good-Turing estimate).
+     */
+    boolean hadRareErrors(String operation, Anomaly anomaly) {
+        return hadManyErrors(operation, anomaly)
+                || countsBefore(operation, anomaly).anyMatch(count -> count == 1);
+    }
+
+    private DoubleStream countsBefore(String operation, Anomaly anomaly) {
         return keysIn(operation, anomaly).stream()
-                        .filter(
-                                key ->
-                                        series.sum(List.of(key)).stored(from - TimeGrid.USUAL, from)
-                                                > 0)
-                        .map(SeriesKey::error)
-                        .distinct()
-                        .limit(MANY_ERRORS)
-                        .count()
-                == MANY_ERRORS;
+                .map(SeriesKey::error)
+                .distinct()
+                .map(error -> of(anomaly.subject().service(), error))
+                .mapToDouble(
+                        errors -> errors.stored(anomaly.from() - TimeGrid.USUAL, anomaly.from()))
+                .filter(count -> count > 0);
     }
 
     /** As {@link #isUsual(String, Anomaly)}, for the sum of an operation's errors. */

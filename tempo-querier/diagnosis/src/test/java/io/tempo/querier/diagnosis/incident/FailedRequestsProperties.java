@@ -185,6 +185,25 @@ class FailedRequestsProperties {
     }
 
     @Example
+    void aFaultCountsBothItsFrequentAndItsRareMessages() throws Exception {
+        IntFunction<Call> zipf =
+                _ -> request("no price for " + word((int) Math.pow(301, random.nextDouble()) - 1));
+        Planted prices = new Planted(700, 1200, 0.4, zipf);
+
+        assertCounts(traffic.add(SECONDS, 3, prices).incidents(""), prices);
+    }
+
+    @Example
+    void aRareEarlierMessageOfTheSameOperationMakesTheCountAnEstimate() throws Exception {
+        Planted prices = new Planted(700, 1200, 0.4, messages(random, 40));
+        Planted usual = new Planted(0, SECONDS, 0.002, lockedUsers("serve", 100));
+
+        assertThat(traffic.add(SECONDS, 3, prices, usual).incidents(""))
+                .hasSize(1)
+                .allMatch(one -> one.impact().estimated());
+    }
+
+    @Example
     void aFaultInManyOperationsIsOneIncident() throws Exception {
         IntFunction<Call> broken =
                 _ -> {
