@@ -137,4 +137,16 @@ final class MicroservicesFaultsTest {
     void openConnectionsOutlastASilentDnsServer() throws Exception {
         cluster.trial().run("DNS goes silent", () -> cluster.filter().silenceDns());
     }
+
+    @Test
+    void theBucketGetsNewConnectionsWhileDnsIsSilent() throws Exception {
+        cluster.trial()
+                .degradedFor(20)
+                .run(
+                        "DNS goes silent, and the connections to the bucket are forgotten",
+                        () -> {
+                            cluster.filter().silenceDns();
+                            cluster.filter().forgetConnections(cluster.servers(), bucket());
+                        });
+    }
 }
