@@ -1,4 +1,7 @@
-import { distinct, gapOf } from '../../main/ui/state/missing';
+import { h, render } from 'preact';
+
+import { Warnings } from '../../main/ui/parts/Parts';
+import { distinct, gapOf, HasBanner } from '../../main/ui/state/missing';
 import { equal, test } from './testing';
 
 const BLOCK = '0b5c1d2e-0000-4000-8000-00000000000a';
@@ -24,9 +27,34 @@ test('warnings with one cause are one gap, from the earliest time', () => {
   );
 });
 
+test('each warning gets its own cause', () => {
+  const causes = {
+    'the list of instances was last read from object storage 40 s ago': 'The storage cannot be read',
+    'recent data: 3 files of the write-ahead log have not been replayed yet': 'A live-store is behind',
+    'recent data of a: connection refused': 'A replica is unavailable',
+    'live-store b at c:1: UNAVAILABLE': 'A live-store is unavailable',
+    [`block ${BLOCK} is left out: no meta`]: 'A block cannot be read',
+    [`t/${BLOCK}/data.parquet does not exist`]: 'A block cannot be read',
+  };
+  equal(
+    Object.keys(causes).map((warning) => gapOf(warning)?.cause),
+    Object.values(causes),
+  );
+});
+
+test('a page without a banner keeps its warnings of missing data', () => {
+  const warning = 'partition 4 of the span log has no live-store';
+  const page = document.createElement('div');
+  render(h(HasBanner.Provider, { value: false }, h(Warnings, { texts: [warning] })), page);
+  equal(page.textContent, warning);
+});
+
 test('warnings about limits and estimates are not gaps', () => {
   const others = [
     '',
+    `The spans of this test have test.run.id=${BLOCK}`,
+    'live-store sends few of its spans',
+    'partition 0 of the span log: the request has 9 bytes, more than the 8 that fit in a message',
     'These traces were sampled before they were stored.',
     `the spans of block ${BLOCK} count twice until blocks a and b are compacted`,
   ];

@@ -1,4 +1,5 @@
-import { useEffect } from 'preact/hooks';
+import { createContext } from 'preact';
+import { useContext, useEffect } from 'preact/hooks';
 
 import { Store, useStore } from './store';
 
@@ -16,11 +17,23 @@ export interface Gap {
 /** The server's warnings about unreadable data. The first match counts; any other warning stays a note. */
 const CAUSES: [pattern: RegExp, cause: string, isRecent: boolean][] = [
   [/gets no response from Kafka|the Kafka partitions are not known/, 'Kafka does not respond', true],
-  [/of the span log: its live-store/, 'A live-store is behind', true],
-  [/of the span log(:| has no live-store)|^live-store \S/, 'A live-store is unavailable', true],
-  [/recent data of |(list of|other) instances/, 'A replica is unavailable', true],
-  [/cannot \w+ \w+:\/\/|blocks of tenant /, 'The storage cannot be read', false],
-  [/^(?!.*count twice).*\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b/, 'A block cannot be read', false],
+  [/of the span log: its live-store|log have not been replayed/, 'A live-store is behind', true],
+  [
+    /of the span log(: | has no )live-store|^live-store \S+(:| at | was not reached)/,
+    'A live-store is unavailable',
+    true,
+  ],
+  [/recent data of /, 'A replica is unavailable', true],
+  [
+    /cannot \w+ \w+:\/\/|blocks of (tenant |other instances)|the list of instances/,
+    'The storage cannot be read',
+    false,
+  ],
+  [
+    /^(?!.*count twice).*(\bblock |\/(?=.{36}\/))[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b/,
+    'A block cannot be read',
+    false,
+  ],
 ];
 
 /** The gap that a warning describes, if it does. `now` is when it arrived. */
@@ -37,16 +50,20 @@ export function distinct(gaps: Gap[]): Gap[] {
   return CAUSES.flatMap(([, cause]) => oldestFirst.find((gap) => gap.cause === cause) ?? []);
 }
 
+/** False in a saved file, where warnings stay in their place. */
+export const HasBanner = createContext(true);
+
 const shown = new Store<Gap[]>([]);
 
 /** Hands the warnings about missing data to the page's banner while the component is mounted, and returns the others. */
 export function useBanner(warnings: string[]): string[] {
+  const hasBanner = useContext(HasBanner);
   useEffect(() => {
     const own = warnings.flatMap((warning) => gapOf(warning) ?? []);
     shown.set([...shown.value, ...own]);
     return () => shown.set(shown.value.filter((gap) => !own.includes(gap)));
   }, [warnings.join('\n')]);
-  return warnings.filter((warning) => !gapOf(warning));
+  return warnings.filter((warning) => !hasBanner || !gapOf(warning));
 }
 
 /** As {@link useBanner}, for a message in which the server has joined its warnings. */

@@ -85,7 +85,7 @@ async function exampleOf(id: string, signal: AbortSignal): Promise<Example> {
 function ExampleTrace({ open, diagnosis, annotations }: Example) {
   const { trace } = open;
   const [errors, folding, framework] = [errorsIn(trace), foldingOf(trace, undefined), frameworkSpansIn(trace)];
-  const notes = notesOn(open);
+  const notes = notesOn(open, trace.partial);
   let rows = rowsOf(trace, folding, undefined, -1, framework);
   if (rows.place.length > MOST_ROWS && errors.length > 0) {
     rows = rowsOf(trace, folding, errors, -1, framework);

@@ -1,6 +1,7 @@
-import { render, type VNode } from 'preact';
+import { h, render, type VNode } from 'preact';
 
 import { pause } from '../../state/clock';
+import { HasBanner } from '../../state/missing';
 
 const LOOK_EVERY_MILLIS = 100;
 const POLICY = "default-src 'none'; style-src 'unsafe-inline'";
@@ -16,7 +17,7 @@ export async function staticPage(title: string, content: VNode, signal: AbortSig
   const stage = Object.assign(document.createElement('div'), { className: 'offstage', inert: true });
   document.body.append(stage);
   try {
-    render(content, stage);
+    render(h(HasBanner.Provider, { value: false }, content), stage);
     // A response can start another request, so the views must be complete twice in a row.
     for (let calm = 0; calm < 2; calm = isComplete(stage) ? calm + 1 : 0) {
       stage.querySelectorAll<HTMLElement>('.rest[aria-expanded=false]').forEach((button) => button.click());

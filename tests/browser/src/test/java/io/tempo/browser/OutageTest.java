@@ -93,6 +93,8 @@ class OutageTest {
                         InstanceReport.newBuilder()
                                 .setTarget("distributor")
                                 .setInstance("<b>pod-" + i)
+                                // A silent one could leave the list after 20 s, as replaced.
+                                .setStopped(true)
                                 .build());
             }
             browser.see(".instances h2", "202 instances");
