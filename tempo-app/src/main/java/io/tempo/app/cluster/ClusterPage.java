@@ -22,6 +22,8 @@ import java.util.function.LongSupplier;
 /** The content of {@code /status/cluster}, as {@code docs/api/operations.md} describes it. */
 public final class ClusterPage {
 
+    private static final long BUCKET_KNOWN_SECONDS = 60;
+
     private final ClusterView view;
     private final List<Problem> problems;
 
@@ -76,11 +78,27 @@ public final class ClusterPage {
             page.putObject("kafka")
                     .put("state", isBlamed("kafka") ? "failing" : isDoubtful ? "unknown" : "ok");
         }
-        page.putObject("storage").put("state", isBlamed("storage") ? "failing" : "ok");
+        page.putObject("storage").put("state", storageState());
         ArrayNode instances = page.putArray("instances");
         view.instances().forEach(instance -> write(instance, instances.addObject()));
         writeServices(page.putArray("services"));
         return page;
+    }
+
+    private String storageState() {
+        if (isBlamed("storage")) {
+            return "failing";
+        }
+        long silence =
+                view.instances().stream()
+                        .filter(one -> one.report().hasSecondsSinceBucketResponse())
+                        .mapToLong(
+                                one ->
+                                        one.report().getSecondsSinceBucketResponse()
+                                                + one.silentSeconds())
+                        .min()
+                        .orElse(0); // a local folder
+        return silence > BUCKET_KNOWN_SECONDS ? "unknown" : "ok";
     }
 
     private boolean isBlamed(String component) {

@@ -9,12 +9,14 @@ import java.util.function.Predicate;
 /**
  * All that the status is computed from.
  *
+ * @param crashing those of the instances that run, but keep crashing
  * @param silentSeconds for each target that has ever reported, the time since its last report
  * @param isOverLimit whether reports are being dropped
  */
 record ClusterView(
         List<Component> components,
         List<Instance> instances,
+        List<Instance> crashing,
         Map<Target, Long> silentSeconds,
         boolean isOverLimit) {
 

@@ -104,6 +104,7 @@ final class Problems {
         problems.addBucket();
         view.components().forEach(problems::addMissing);
         problems.addLost();
+        problems.addCrashing();
         view.components().forEach(problems::addUnready);
         RULES.forEach(problems::add);
         return problems.found;
@@ -318,9 +319,31 @@ final class Problems {
                 : "The other instances have more load.";
     }
 
-    private static boolean isUnready(Instance one) {
-        return one.seconds(Kind.UNREADY)
-                >= (one.report().getStarting() ? STARTING_SECONDS : UNREADY_SECONDS);
+    private void addCrashing() {
+        List<Instance> some = view.crashing();
+        if (!some.isEmpty()) {
+            found.add(
+                    new Problem(
+                            "crashing",
+                            targets(some),
+                            "Repeated crashes of " + names(some) + ".",
+                            "The work there stops with each crash, so requests can fail or lack"
+                                    + " spans.",
+                            "See the log of its previous run, and check its memory limit."));
+        }
+    }
+
+    private boolean isUnready(Instance one) {
+        long seconds = one.seconds(Kind.UNREADY);
+        if (!one.report().getStarting()) {
+            return seconds >= UNREADY_SECONDS;
+        }
+        // A live-store that reads its partitions is judged by its lag.
+        boolean mayTakeLong =
+                (one.target() == Target.LIVE_STORE && one.report().hasLagSeconds())
+                        || view.running(one.target()).stream()
+                                .anyMatch(other -> !other.has(Kind.UNREADY));
+        return seconds >= (mayTakeLong ? STARTING_SECONDS : MISSING_SECONDS);
     }
 
     private void addUnready(Component component) {
@@ -379,7 +402,7 @@ final class Problems {
                             || (bucket && one.target() == Target.BACKEND_WORKER);
             case FAILING_TASK -> isOut || bucket;
             case REFUSED_SPANS, MEMORY -> isOut;
-            case LAG -> isOut || kafka;
+            case LAG -> isCutOff || isUnready(one) || kafka;
             case UNSTORED_SPANS -> isOut || kafka || bucket || isBlamed(Target.BLOCK_BUILDER);
             case DISK -> isOut || one.has(Kind.FAILING_TASK);
             default -> false;

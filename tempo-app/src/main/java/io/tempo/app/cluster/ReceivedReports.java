@@ -23,6 +23,8 @@ public final class ReceivedReports {
 
     private static final long LOST_SECONDS = 20;
     private static final long KEPT_SECONDS = 15 * 60;
+    private static final long STABLE_SECONDS = 120;
+    private static final int REPEATED_CRASHES = 3;
 
     private record Key(Target target, String name, int port) {}
 
@@ -35,6 +37,9 @@ public final class ReceivedReports {
         long formerCount;
 
         boolean isReplaced;
+
+        /** Since it last ran for {@link #STABLE_SECONDS}, or stopped in order. */
+        int crashes;
 
         State state(long now) {
             if (report.getStopped()) {
@@ -87,6 +92,12 @@ public final class ReceivedReports {
         entry.report = report;
         entry.first = before == null || before.state(now) != State.REPORTING ? now : before.first;
         entry.last = now;
+        if (before != null
+                && !before.report.getStopped()
+                && report.getUptimeSeconds() < STABLE_SECONDS) {
+            boolean isNewProcess = now - report.getUptimeSeconds() > before.last;
+            entry.crashes = before.crashes + (isNewProcess ? 1 : 0);
+        }
         entries.put(key, entry);
     }
 
@@ -124,6 +135,7 @@ public final class ReceivedReports {
     synchronized ClusterView view(long now, List<Instance> unreported) {
         expire(now);
         List<Instance> all = new ArrayList<>(unreported);
+        List<Instance> crashing = new ArrayList<>();
         entries.forEach(
                 (key, entry) -> {
                     State state = entry.state(now);
@@ -136,6 +148,9 @@ public final class ReceivedReports {
                                         entry.report,
                                         now - entry.last,
                                         OptionalLong.empty()));
+                        if (state == State.REPORTING && entry.crashes >= REPEATED_CRASHES) {
+                            crashing.add(all.getLast());
+                        }
                     }
                 });
         all.sort(
@@ -144,7 +159,7 @@ public final class ReceivedReports {
                         .thenComparingInt(one -> one.report().getHttpPort()));
         Map<Target, Long> silence = new EnumMap<>(Target.class);
         lastReports.forEach((target, last) -> silence.put(target, now - last));
-        return new ClusterView(components, all, silence, now < overLimitUntil);
+        return new ClusterView(components, all, crashing, silence, now < overLimitUntil);
     }
 
     /** Whether an instance without reports has its name now, as after a downgrade. */

@@ -228,7 +228,11 @@ public final class SelfCheck {
         if (meters.max("tempo_ingest_kafka_up") == 0) {
             found.put(Kind.KAFKA, "");
         }
-        List<String> failing = readiness.failingWork();
+        // Alerts fail with each partial result, affect no spans, and have their own status page.
+        List<String> failing =
+                readiness.failingWork().stream()
+                        .filter(work -> !work.startsWith("incident-alerts:"))
+                        .toList();
         if (!failing.isEmpty()) {
             found.put(Kind.FAILING_TASK, String.join("; ", failing));
         }

@@ -242,6 +242,64 @@ class ClusterRulesTest {
     }
 
     @Test
+    void aLiveStoreThatFailsToCatchUpLags() {
+        Node store = start(Target.LIVE_STORE, "live-store");
+        store.unready = KafkaLiveStore.CATCHING_UP + "unread records";
+        store.set(LAG, 600);
+        pass(65, () -> store.add(LAG, 5));
+        assertThat(problems("kind")).containsExactly("lag");
+    }
+
+    @ParameterizedTest
+    @MethodSource("required")
+    void aLongStartIsAProblemOnlyIfNoOtherInstanceDoesTheWork(Target target) {
+        start(target, "next").readiness.service("slow part");
+        staysHealthy(300);
+        stop(target.text());
+        assertThat(problems("kind")).containsExactly("unready");
+        assertThat(problems("effect")).containsExactly(Component.of(target).loss());
+    }
+
+    @Test
+    void aCrashLoopIsAProblemAlthoughEachRestartIsQuick() {
+        for (int i = 0; i < 3; i++) {
+            staysHealthy(10);
+            nodes.remove("live-store");
+            pass(10);
+            start(Target.LIVE_STORE, "live-store").report();
+        }
+        assertThat(problems("cause")).containsExactly("Repeated crashes of live-store.");
+        pass(125);
+        staysHealthy(30);
+    }
+
+    @Test
+    void repeatedOrderlyRestartsAreNoCrashLoop() {
+        for (int i = 0; i < 5; i++) {
+            stop("live-store");
+            pass(10);
+            start(Target.LIVE_STORE, "live-store");
+            staysHealthy(10);
+        }
+    }
+
+    @Test
+    void aBucketThatNobodyHasHeardFromLatelyIsUnknown() {
+        pass(5, () -> nodes.get("querier").bucketResponds(200));
+        assertThat(page().at("/storage/state").asText()).isEqualTo("ok");
+        pass(65);
+        assertThat(page().at("/storage/state").asText()).isEqualTo("unknown");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"blocklist-poller, degraded", "incident-alerts, healthy"})
+    void onlyWorkOnStoredDataIsAFailingTask(String service, String expected) {
+        nodes.get("query-frontend").readiness.showProblem(service, () -> Optional.of("failed"));
+        pass(5);
+        assertThat(verdict()).isEqualTo(expected);
+    }
+
+    @Test
     void aNewFrontendHasNoProblemsAndKnowsOnlyWhatReportsOrResponds() {
         received = new ReceivedReports(Target.QUERY_FRONTEND);
         List.of("distributor", "live-store").forEach(nodes::remove);

@@ -122,7 +122,8 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         this.reporter =
                 inTurn(
                         "redaction-reports",
-                        "reporting redaction progress failed, so redactions may not cover this process's recent spans; will retry",
+                        "reporting redaction progress failed, so redactions may not cover this"
+                                + " process's recent spans; will retry",
                         () -> local.report(state));
         this.diskWatch =
                 inTurn(
@@ -429,7 +430,8 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
                 local.deregister(state);
             } catch (IOException e) {
                 LOG.warn(
-                        "cannot deregister from the backend-scheduler, so the next redaction will wait for this process: {}",
+                        "cannot deregister from the backend-scheduler, so the next redaction will"
+                                + " wait for this process: {}",
                         FileFailure.describe(e));
             }
         }
