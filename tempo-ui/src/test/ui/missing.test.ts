@@ -31,6 +31,7 @@ test('each warning gets its own cause', () => {
   const causes = {
     'the list of instances was last read from object storage 40 s ago': 'The storage cannot be read',
     'recent data: 3 files of the write-ahead log have not been replayed yet': 'A live-store is behind',
+    [`cannot look up s3://traces/t/${BLOCK}/meta.json at b: no response`]: 'The storage cannot be read',
     'recent data of a: connection refused': 'A replica is unavailable',
     'live-store b at c:1: UNAVAILABLE': 'A live-store is unavailable',
     [`block ${BLOCK} is left out: no meta`]: 'A block cannot be read',

@@ -25,7 +25,7 @@ const CAUSES: [pattern: RegExp, cause: string, isRecent: boolean][] = [
   ],
   [/recent data of /, 'A replica is unavailable', true],
   [
-    /cannot \w+ \w+:\/\/|blocks of (tenant |other instances)|the list of instances/,
+    /cannot [a-z ]+ \w+:\/\/|blocks of (tenant |other instances)|the list of instances/,
     'The storage cannot be read',
     false,
   ],

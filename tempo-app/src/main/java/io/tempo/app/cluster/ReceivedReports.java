@@ -26,7 +26,11 @@ public final class ReceivedReports {
     private static final long STABLE_SECONDS = 120;
     private static final int REPEATED_CRASHES = 3;
 
-    private record Key(Target target, String name, int port) {}
+    private record Key(Target target, String name, int port) {
+        boolean names(Instance one) {
+            return one.target() == target && one.name().equals(name);
+        }
+    }
 
     private static final class Entry {
         InstanceReport report;
@@ -139,6 +143,10 @@ public final class ReceivedReports {
         entries.forEach(
                 (key, entry) -> {
                     State state = entry.state(now);
+                    // Its report may have come during the probe. Only queriers can share a name.
+                    if (state == State.REPORTING && key.target != Target.QUERIER) {
+                        unreported.stream().filter(key::names).forEach(all::remove);
+                    }
                     if (state == State.REPORTING
                             || !(entry.isReplaced || isSucceeded(key, unreported))) {
                         all.add(
@@ -164,7 +172,6 @@ public final class ReceivedReports {
 
     /** Whether an instance without reports has its name now, as after a downgrade. */
     private static boolean isSucceeded(Key key, List<Instance> unreported) {
-        return unreported.stream()
-                .anyMatch(one -> one.target() == key.target && one.name().equals(key.name));
+        return unreported.stream().anyMatch(key::names);
     }
 }

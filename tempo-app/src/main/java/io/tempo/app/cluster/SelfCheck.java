@@ -80,6 +80,7 @@ public final class SelfCheck {
     private Sample lastWithoutKafka;
     private Duration outageEnds = Duration.ZERO;
     private Duration lastWithoutLag = Duration.ZERO;
+    private boolean wasStarting;
 
     /** When a counter was last seen to grow. */
     private static final class LastIncrease {
@@ -224,6 +225,11 @@ public final class SelfCheck {
                             || readiness.services().stream()
                                     .anyMatch(part -> part.state() == Readiness.State.STARTING));
         }
+        if (wasStarting && !report.getStarting()) {
+            // Others can connect only now, so the time of the start does not count.
+            onsets.remove(Kind.UNREADY);
+        }
+        wasStarting = report.getStarting();
         readiness.note().ifPresent(report::setNote);
         if (meters.max("tempo_ingest_kafka_up") == 0) {
             found.put(Kind.KAFKA, "");

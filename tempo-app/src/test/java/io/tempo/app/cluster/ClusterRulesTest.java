@@ -261,6 +261,17 @@ class ClusterRulesTest {
     }
 
     @Test
+    void aFrontendHasTimeToFindQueriersAfterASlowStart() {
+        Node frontend = start(Target.QUERY_FRONTEND, "next");
+        Readiness.Service listing = frontend.readiness.service("blocklist-poller");
+        frontend.unready = "no querier is connected";
+        staysHealthy(45);
+        listing.set(Readiness.State.RUNNING);
+        staysHealthy(35);
+        assertThat(problems("kind")).containsExactly("unready");
+    }
+
+    @Test
     void aCrashLoopIsAProblemAlthoughEachRestartIsQuick() {
         for (int i = 0; i < 3; i++) {
             staysHealthy(10);
@@ -315,6 +326,12 @@ class ClusterRulesTest {
         nodes.remove("querier");
         unreported.add(Instance.present(Target.QUERIER, "querier", "", OptionalLong.empty()));
         staysHealthy(120);
+    }
+
+    @Test
+    void anInstanceThatReportsWhileItIsProbedIsListedOnce() {
+        unreported.add(Instance.present(Target.LIVE_STORE, "live-store", "", OptionalLong.empty()));
+        assertThat(page().path("instances").findValuesAsText("state")).containsOnly("ready");
     }
 
     @Test

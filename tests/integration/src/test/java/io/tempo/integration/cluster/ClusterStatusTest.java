@@ -75,10 +75,13 @@ class ClusterStatusTest {
 
     @Test
     void eachOutageIsOneProblemUntilItEnds() throws Exception {
-        Eventually.value(
-                "a new frontend knows nothing",
-                () -> tempo("status"),
-                said -> said.code() == 4 && said.out().contains("version 0.11"));
+        Outcome first =
+                Eventually.value(
+                        "a new frontend knows nothing",
+                        () -> tempo("status"),
+                        said -> said.out().contains("version 0.11"));
+        // On a slow machine, it has been without a querier for 30 s by now.
+        assertThat(first.code()).isEqualTo(first.out().startsWith("Degraded") ? 3 : 4);
         startOthers();
         try (TempoClient client = new TempoClient(port(FRONTEND), port("otlp"))) {
             long now = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
