@@ -23,8 +23,14 @@ public final class ReceivedReports {
 
     private static final long LOST_SECONDS = 20;
     private static final long KEPT_SECONDS = 15 * 60;
+    private static final long STABLE_SECONDS = 120;
+    private static final int REPEATED_CRASHES = 3;
 
-    private record Key(Target target, String name, int port) {}
+    private record Key(Target target, String name, int port) {
+        boolean names(Instance one) {
+            return one.target() == target && one.name().equals(name);
+        }
+    }
 
     private static final class Entry {
         InstanceReport report;
@@ -35,6 +41,9 @@ public final class ReceivedReports {
         long formerCount;
 
         boolean isReplaced;
+
+        /** Since it last ran for {@link #STABLE_SECONDS}, or stopped in order. */
+        int crashes;
 
         State state(long now) {
             if (report.getStopped()) {
@@ -87,6 +96,12 @@ public final class ReceivedReports {
         entry.report = report;
         entry.first = before == null || before.state(now) != State.REPORTING ? now : before.first;
         entry.last = now;
+        if (before != null
+                && !before.report.getStopped()
+                && report.getUptimeSeconds() < STABLE_SECONDS) {
+            boolean isNewProcess = now - report.getUptimeSeconds() > before.last;
+            entry.crashes = before.crashes + (isNewProcess ? 1 : 0);
+        }
         entries.put(key, entry);
     }
 
@@ -124,9 +139,14 @@ public final class ReceivedReports {
     synchronized ClusterView view(long now, List<Instance> unreported) {
         expire(now);
         List<Instance> all = new ArrayList<>(unreported);
+        List<Instance> crashing = new ArrayList<>();
         entries.forEach(
                 (key, entry) -> {
                     State state = entry.state(now);
+                    // Its report may have come during the probe. Only queriers can share a name.
+                    if (state == State.REPORTING && key.target != Target.QUERIER) {
+                        unreported.stream().filter(key::names).forEach(all::remove);
+                    }
                     if (state == State.REPORTING
                             || !(entry.isReplaced || isSucceeded(key, unreported))) {
                         all.add(
@@ -136,6 +156,9 @@ public final class ReceivedReports {
                                         entry.report,
                                         now - entry.last,
                                         OptionalLong.empty()));
+                        if (state == State.REPORTING && entry.crashes >= REPEATED_CRASHES) {
+                            crashing.add(all.getLast());
+                        }
                     }
                 });
         all.sort(
@@ -144,12 +167,11 @@ public final class ReceivedReports {
                         .thenComparingInt(one -> one.report().getHttpPort()));
         Map<Target, Long> silence = new EnumMap<>(Target.class);
         lastReports.forEach((target, last) -> silence.put(target, now - last));
-        return new ClusterView(components, all, silence, now < overLimitUntil);
+        return new ClusterView(components, all, crashing, silence, now < overLimitUntil);
     }
 
     /** Whether an instance without reports has its name now, as after a downgrade. */
     private static boolean isSucceeded(Key key, List<Instance> unreported) {
-        return unreported.stream()
-                .anyMatch(one -> one.target() == key.target && one.name().equals(key.name));
+        return unreported.stream().anyMatch(key::names);
     }
 }

@@ -80,6 +80,7 @@ public final class SelfCheck {
     private Sample lastWithoutKafka;
     private Duration outageEnds = Duration.ZERO;
     private Duration lastWithoutLag = Duration.ZERO;
+    private boolean wasStarting;
 
     /** When a counter was last seen to grow. */
     private static final class LastIncrease {
@@ -224,11 +225,20 @@ public final class SelfCheck {
                             || readiness.services().stream()
                                     .anyMatch(part -> part.state() == Readiness.State.STARTING));
         }
+        if (wasStarting && !report.getStarting()) {
+            // Others can connect only now, so the time of the start does not count.
+            onsets.remove(Kind.UNREADY);
+        }
+        wasStarting = report.getStarting();
         readiness.note().ifPresent(report::setNote);
         if (meters.max("tempo_ingest_kafka_up") == 0) {
             found.put(Kind.KAFKA, "");
         }
-        List<String> failing = readiness.failingWork();
+        // Alerts fail with each partial result, affect no spans, and have their own status page.
+        List<String> failing =
+                readiness.failingWork().stream()
+                        .filter(work -> !work.startsWith("incident-alerts:"))
+                        .toList();
         if (!failing.isEmpty()) {
             found.put(Kind.FAILING_TASK, String.join("; ", failing));
         }
