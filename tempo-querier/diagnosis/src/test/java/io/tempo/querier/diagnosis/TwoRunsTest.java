@@ -224,8 +224,8 @@ class TwoRunsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"12, 50, 0", "12, 500, 1", "60, 50, 1"})
-    void aFewColdRequestsAreNotSlowerThanAWarmRun(int requests, int millis, int findings)
+    @CsvSource({"12, 50", "12, 500", "60, 50"})
+    void aSlowdownOfAFewColdRequestsIsAFindingWithAWarning(int requests, int millis)
             throws Exception {
         ChangeReport report =
                 changes(
@@ -233,7 +233,7 @@ class TwoRunsTest {
                                 .add(BEFORE, 160, PAGE)
                                 .add(NOW, requests, server("web", millis)),
                         true);
-        assertThat(report.findings()).hasSize(findings);
+        assertThat(report.findings()).hasSize(1);
         assertThat(report.warnings().toString().contains("warming up")).isEqualTo(requests == 12);
     }
 

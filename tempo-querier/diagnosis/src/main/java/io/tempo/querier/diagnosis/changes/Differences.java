@@ -71,7 +71,6 @@ final class Differences {
                     .or(() -> runs.flatMap(one -> one.otherCount(nodes)))
                     .ifPresent(found::add);
         }
-        found.removeIf(one -> ofRuns && RunChanges.mayBeWarmUp(one, sides));
         List<Difference> blamed = new ArrayList<>(found);
         if (found.stream().anyMatch(Differences::isSlowEdge)) {
             List<Difference> likely =

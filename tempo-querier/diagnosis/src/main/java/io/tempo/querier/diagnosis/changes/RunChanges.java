@@ -37,7 +37,7 @@ final class RunChanges {
     private static final String NEW_HANDLED_ERROR = "new handled error in ";
 
     private static final String WARM_UP_WARNING =
-            " Slowdowns of under %.0f ms are left out, since the newest run is still warming up."
+            " The newest run may still be warming up, which can explain slowdowns of under %.0f ms."
                     .formatted(TimeChange.WARM_UP_MILLIS);
 
     /**
@@ -91,13 +91,6 @@ final class RunChanges {
                         + " must be statistically significant. New and gone errors are listed"
                         + " regardless."
                         + (isColder(sides) ? WARM_UP_WARNING : ""));
-    }
-
-    /** Returns whether a slowdown may only be that of a new process against a warm one. */
-    static boolean mayBeWarmUp(Difference difference, ComparedSamples sides) {
-        return difference.kind() == Difference.Kind.SLOWER
-                && difference.after() - difference.before() < TimeChange.WARM_UP_MILLIS
-                && isColder(sides);
     }
 
     private static boolean isColder(ComparedSamples sides) {
