@@ -74,3 +74,10 @@ test('results ask for details besides the hints of the user', () => {
     ' (order="newest", order="duration", details=true, jobs=true, excerpt=80, scan_traces=20000000)',
   );
 });
+
+test('words with a filter after a structural query make no pipeline, so that stages can follow', () => {
+  equal(
+    withTracesOf('{ .a } > { .b }', '({ words("x") } && { }) | { kind = server }'),
+    '({ .a } > { .b }) && ({ words("x") }) && ({ kind = server })',
+  );
+});

@@ -1,6 +1,6 @@
 import { occupied, seriesOf, stepOf, type MetricsAnswer, type Series } from '../api/metrics';
 import type { Range } from '../state/range';
-import { conditionsOf, narrowed, queryOf, splitExclusion } from './conditions';
+import { conditionsOf, narrowed, operandsOf, splitExclusion } from './conditions';
 import { stagesOf } from './stages';
 import { tokenize } from './tokens';
 
@@ -30,13 +30,8 @@ export function inTracesOf(query: string, expression: string): string {
   if (/^\{\s*\}$/.test(spans) || spans === filter) {
     return filter;
   }
-  const conditions = conditionsOf(spans) ?? [];
-  const words = conditions.filter(({ anywhere }) => anywhere);
-  if (words.length > 0) {
-    const parts = [...words.map((one) => [one]), conditions.filter(({ anywhere }) => !anywhere)];
-    return `(${[...parts.map(queryOf).filter(Boolean), filter].join(' && ')}) | ${filter}`;
-  }
-  return hasPipe(spans) ? `${spans} | ${filter}` : `(${spans} && ${filter}) | ${filter}`;
+  const traces = operandsOf(spans).join(' && ');
+  return hasPipe(traces) ? `${spans} | ${filter}` : `(${traces} && ${filter}) | ${filter}`;
 }
 
 /** Whether a query leaves open which of a service's spans are meant. */

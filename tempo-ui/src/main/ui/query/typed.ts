@@ -1,5 +1,13 @@
 import { fieldName } from '../api/fields';
-import { conditionText, filterOf, queryOf, splitExclusion, withWordsAnywhere, type Condition } from './conditions';
+import {
+  conditionText,
+  filterOf,
+  operandsOf,
+  queryOf,
+  splitExclusion,
+  withWordsAnywhere,
+  type Condition,
+} from './conditions';
 import { stagesOf, written } from './stages';
 import { withoutComments, wordsOf } from './tokens';
 import { plain } from './words';
@@ -82,7 +90,10 @@ export function withTracesOf(query: string, other: string): string {
   const both = wanted.every((spans) => filterOf(spans))
     ? queryOf(wanted.flatMap((spans) => withWordsAnywhere(filterOf(spans)!)))
     : wanted.length > 1
-      ? wanted.map((spans) => `(${spans})`).join(' && ')
+      ? wanted
+          .flatMap(operandsOf)
+          .map((spans) => `(${spans})`)
+          .join(' && ')
       : wanted[0];
   return written({ ...stages, spans: [stage, both].filter(Boolean).join(' | ') });
 }

@@ -10,6 +10,10 @@ import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Position;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.SpanRelations;
+import io.tempo.core.traceql.SpansetExpression.SpansetFilter;
+import io.tempo.core.traceql.SpansetExpression.SpansetOperation;
+import io.tempo.core.traceql.SpansetOperator;
+import io.tempo.core.traceql.Stage;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.metrics.TimeAxis;
@@ -20,6 +24,7 @@ import io.tempo.querier.plan.SampleLimit;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -32,6 +37,7 @@ import java.util.concurrent.TimeUnit;
 public record DiagnosisFilter(String query, long startSeconds, long endSeconds) {
 
     private static final String ALL = "{ }";
+    private static final String CANONICAL_ALL = TraceQl.parse(ALL).body().text();
 
     /**
      * Returns the filter for a query as a user wrote it. A blank query selects all traces. Query
@@ -52,7 +58,7 @@ public record DiagnosisFilter(String query, long startSeconds, long endSeconds) 
                     "expected a query that selects traces, got a metrics query");
         }
         String body = query.body().text();
-        boolean isAll = body.equals(TraceQl.parse(ALL).body().text());
+        boolean isAll = body.equals(CANONICAL_ALL);
         return new DiagnosisFilter(isAll ? ALL : body, startSeconds, endSeconds);
     }
 
@@ -78,7 +84,7 @@ public record DiagnosisFilter(String query, long startSeconds, long endSeconds) 
             return withQuery(filter + stages);
         }
         for (String form : List.of("((%1$s) && %2$s) | %2$s%3$s", "(%s) && (%s%s)")) {
-            String spans = form.formatted(query, filter, stages);
+            String spans = form.formatted(operand(), filter, stages);
             if (parses(spans)) {
                 return withQuery(spans);
             }
@@ -98,6 +104,29 @@ public record DiagnosisFilter(String query, long startSeconds, long endSeconds) 
     public DiagnosisFilter keptSpans(String filter, String stages) {
         String piped = query + " | " + filter + stages;
         return parses(piped) ? withQuery(piped) : spans(filter, stages);
+    }
+
+    /**
+     * Returns a query for the same traces, if possible without stages. Typed words with a filter
+     * are {@code ({a} && { }) | {b}}, which finds the traces of {@code {a} && {b}}.
+     */
+    private String operand() {
+        if (!(TraceQl.parse(query).body() instanceof Pipeline(List<Stage> stages, _))
+                || stages.size() == 1
+                || !(stages.getLast() instanceof SpansetFilter last)) {
+            return query;
+        }
+        StringJoiner filters = new StringJoiner(" && ");
+        for (Stage stage : stages.subList(0, stages.size() - 1)) {
+            if (!(stage instanceof SpansetOperation both
+                    && both.operator() == SpansetOperator.AND
+                    && both.left() instanceof SpansetFilter anywhere
+                    && both.right().text().equals(CANONICAL_ALL))) {
+                return query;
+            }
+            filters.add(anywhere.text());
+        }
+        return filters.add(last.text()).toString();
     }
 
     private static boolean parses(String query) {
@@ -233,7 +262,7 @@ public record DiagnosisFilter(String query, long startSeconds, long endSeconds) 
      * Returns whether a metrics function can be appended to the query that {@link #spans} returns.
      */
     public boolean canBeCounted() {
-        return parses("((" + query + ") && { }) | { } | count_over_time()");
+        return parses("((" + operand() + ") && { }) | { } | count_over_time()");
     }
 
     /** Returns whether the two time ranges share more than a boundary. */

@@ -56,6 +56,20 @@ class ErrorGroupsTest {
                 .allSatisfy(group -> assertThat(tracesOf(group)).isEqualTo(group.requests()));
     }
 
+    @Test
+    void theQueryOfAGroupSelectsOnlyItsSpansAfterTypedWordsAndAFilter() throws Exception {
+        Call failed = client("web", 1, server("bank", 1).failing("declined"));
+        source.add(1000, 3, server("web", 5, failed).with("tenant", "globex"));
+        source.add(1000, 2, server("web", 5, failed).with("tenant", "acme"));
+        source.add(1000, 4, server("web", 5, failed).with("tenant", "globex").named("other"));
+        DiagnosisFilter typed =
+                DiagnosisFilter.of("({ words(`globex`) } && { }) | { name = `other` }", 1000, 1100);
+        Group group =
+                source.ask(traces -> ErrorGroups.report(traces, typed, 10)).groups().getFirst();
+        assertThat(source.count(group.query() + " | count() = 1")).isEqualTo(4);
+        assertThat(typed.canBeCounted()).isTrue();
+    }
+
     private int tracesOf(Group group) {
         return source.count(group.query());
     }
