@@ -228,6 +228,11 @@ test('statements that differ only in their values are equal', () => {
   equal(named('GET session:7'), undefined);
 });
 
+test('the statement beside a name keeps its table and values in view', () => {
+  const details = detailsWith({ 'db.statement': `SELECT\n${'title,\n'.repeat(50)}id\nFROM books WHERE id = 7` });
+  equal(annotationsOf(traceOf('a - 0 9'), () => details).spans[0]!.about, 'SELECT … FROM books WHERE id = 7');
+});
+
 test('a span without a start does not lengthen its trace', () => {
   const trace = traceOf('a - 0 40', 'b a -1000 0', 'c a -1000 1040');
   equal([String(trace.start), trace.duration, trace.count], ['1000', 40, 3]);

@@ -3,7 +3,7 @@ import { ownAttributes } from './framework';
 import { runsTool, TOOL_NAME, usageOf, type Usage } from './genAi';
 import { after, ERROR, nameOf, type Trace } from './model';
 import type { Details } from './otlp';
-import { statementOf, summarizes } from './statements';
+import { statementOf, summarizes, withoutColumns } from './statements';
 
 /** The data that a waterfall row shows in addition to the outline. */
 export interface Annotation {
@@ -106,7 +106,7 @@ function aboutOf({ attributes }: Details, name: string): string {
   const own = ownAttributes(name, attributes).map(({ key, value }) => `${key}=${textOf(value)}`);
   return [
     first('http.response.status_code', 'http.status_code'),
-    target && !name.includes(target) && !isLabel && target,
+    target && !name.includes(target) && !isLabel && (statement ? withoutColumns(target) : target),
     tokens,
     ...own,
   ]

@@ -3,6 +3,7 @@ import { textAt, type Attribute } from '../api/values';
 const SQL = /^[\s(]*(select|insert|update|delete|merge|replace|upsert|with|call|exec|execute)\b/i;
 const COMMENT_OR_TEXT = /'(?:[^'\\]|\\.|'')*(?:'|$)|\/\*.*?\*\/|--[^\n]*/gs;
 const VALUE = /(?<![\w"`.:])(?:-?\d[\w.]*|[$:@]\w+|%s|%\(\w+\)s|true\b|false\b)/gi;
+const LONG_COLUMNS = /(?<=\bselect )(?:(?! from ).){24,}(?= from )/i;
 const MOST_READ = 8000;
 
 /**
@@ -18,9 +19,14 @@ export function statementOf(attributes: Attribute[]): string | undefined {
         .replace(/\s+/g, ' ')
         .replace(/\?( ?, ?\?)+/g, '?')
         .replace(/\(\?\)( ?, ?\(\?\))+/g, '(?)')
-        .replace(/(?<=\bselect )(?:(?! from ).){24,}(?= from )/i, '…')
+        .replace(LONG_COLUMNS, '…')
         .trim()
     : undefined;
+}
+
+/** A statement with its values, but without a long list of columns, which would push its table out of a row. */
+export function withoutColumns(statement: string): string {
+  return statement.slice(0, MOST_READ).replace(/\s+/g, ' ').replace(LONG_COLUMNS, '…');
 }
 
 /** Whether a span's name begins with the verb of its statement, as the names that drivers make do. */
