@@ -41,5 +41,6 @@ test('background work is listed if a query asks for spans, or if it is all there
   const statements = traces('INSERT', [2, 1], { request: { background: true } });
   const list = [...traces('GET /', [3]), ...statements];
   equal(rowsOf(list, '{ resource.service.name = "a" }'), ['GET / 3']);
-  equal([rowsOf(list, '{ words("a") }').length, rowsOf(statements).length], [3, 2]);
+  equal(rowsOf(list, '{ words("a") }'), ['GET / 3']);
+  equal([rowsOf(list, '{ kind = client }').length, rowsOf(statements).length], [3, 2]);
 });

@@ -1,7 +1,7 @@
 // Keeps jobs and start-up statements from crowding the requests out of a list.
 
 import { requestOf, type FoundTrace } from '../../api/search';
-import { conditionsOf, splitExclusion } from '../../query/conditions';
+import { conditionsOf, isWords, splitExclusion } from '../../query/conditions';
 import { stagesOf } from '../../query/stages';
 
 /** Without a known scheduler, an operation is a job once it has run so often at regular intervals. */
@@ -27,8 +27,8 @@ export interface Folded {
  * well ask for these traces, so its results stay as they are.
  */
 export function folded(traces: FoundTrace[], query: string): Folded {
-  const folds = conditionsOf(splitExclusion(stagesOf(query).spans).rest)?.every(({ field }) =>
-    field.startsWith('resource.'),
+  const folds = conditionsOf(splitExclusion(stagesOf(query).spans).rest)?.every(
+    (one) => one.field.startsWith('resource.') || isWords(one),
   );
   const kept = traces.filter(({ request }) => !request?.background);
   if (!folds || kept.length === 0) {

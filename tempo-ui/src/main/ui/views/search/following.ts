@@ -55,6 +55,8 @@ export function useFollowing(state: SearchState, follows: boolean, refresh: Refr
     // The starts of traces from a clock that is ahead. The range reaches them only later.
     let ahead: number[] = [];
     let probedAt = Math.min(Date.now(), state.answer.traces?.[0]?.askedAt ?? Infinity);
+    // Whether the last look came too late for its cursor, and found little traffic.
+    let isCatchingUp = false;
 
     /** The start of the oldest trace that may have changed: 0 if any may have, and undefined if none has. */
     const changedSince = async ({ answer: { traces = [] }, query = '' }: SearchState) => {
@@ -69,6 +71,7 @@ export function useFollowing(state: SearchState, follows: boolean, refresh: Refr
         signal,
       );
       [cursor, probedAt] = [found.cursor, now];
+      isCatchingUp = isLate && (found.traces?.length ?? 0) < PROBED;
       const listed = new Set(traces.map(sizeOf));
       const isReached = ahead.some((start) => start <= now);
       ahead = [...ahead, ...(found.traces ?? []).map(startMillis)]
@@ -112,7 +115,10 @@ export function useFollowing(state: SearchState, follows: boolean, refresh: Refr
         } catch {
           // The list stays as it is, and the next round tries again.
         }
-        took = [took[1]!, performance.now() - began];
+        // A long rest after catching up would outlast the new cursor too, and every round would read the whole list.
+        const millis = performance.now() - began;
+        took = [took[1]!, isCatchingUp && millis < CURSOR_LASTS_MILLIS / 2 ? 0 : millis];
+        isCatchingUp = false;
       }
     })();
     return () => control.abort();

@@ -3,6 +3,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { SCAN_LIMIT } from '../../api/metrics';
 import { search, type FoundTrace, type SearchAnswer, type SearchRequest } from '../../api/search';
 import { isBusy } from '../../api/settled';
+import { filterOf, isWords, splitExclusion } from '../../query/conditions';
 import { calculates, stagesOf, written } from '../../query/stages';
 import { typedIn } from '../../state/chosen';
 import { ARRIVING_SECONDS, rangeOf, type Range } from '../../state/range';
@@ -257,6 +258,10 @@ async function pageOf(request: SearchRequest, signal: AbortSignal, show?: (soFar
 
 /** Adds pages until the list has as many requests as were asked for, however many of its traces are folded. */
 async function filled(first: SearchAnswer, request: SearchRequest, query: string, signal: AbortSignal) {
+  // Words are searched in all attributes, so further pages are too costly to read unasked.
+  if (filterOf(splitExclusion(query).rest)?.some(isWords)) {
+    return first;
+  }
   let answer = first;
   for (let read = request.limit; answer.nextPage && !answer.message && read < MOST_TRACES;) {
     const found = folded(answer.traces ?? [], query).requests;
