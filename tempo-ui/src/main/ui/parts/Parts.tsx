@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { useContext, useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { ApiError } from '../api/client';
 import { visible } from '../api/values';
@@ -7,7 +7,7 @@ import { useBanner } from '../state/missing';
 import { retry } from '../state/retry';
 import { change, currentView } from '../state/url';
 import { CANCELLED } from '../state/work';
-import { Palette } from './colour';
+import { hue } from './colour';
 
 /** As a `ref`, focuses an element when it is mounted. */
 export function focusFirst(element: HTMLElement | null): void {
@@ -15,7 +15,6 @@ export function focusFirst(element: HTMLElement | null): void {
 }
 
 export function Service({ name }: { name: string }) {
-  const hue = useContext(Palette);
   return (
     <span class="service" style={hue(name)}>
       {visible(name)}

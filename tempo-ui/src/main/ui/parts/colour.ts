@@ -1,5 +1,3 @@
-import { createContext } from 'preact';
-
 import { storedList } from '../state/stored';
 
 export interface Colour {
@@ -67,9 +65,6 @@ export function paletteOf(services: string[]): typeof hue {
     .slice(0, free.length);
   return (service) => hueAt(free[displaced.indexOf(service)] ?? colourOf(service));
 }
-
-/** The colours of services in a part of the page. */
-export const Palette = createContext(hue);
 
 /** Colours for a list of other things; neighbours differ clearly. */
 export function hueAt(index: number): Colour {
