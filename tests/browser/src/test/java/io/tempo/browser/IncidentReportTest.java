@@ -20,6 +20,17 @@ class IncidentReportTest {
     private static final String MARKUP = "</title></style>\"><script>x()</script><img src=x>";
     private static final int STEPS = 60;
 
+    /** Adds a warning to the responses with the impact of an error. */
+    private static final String LOSE_A_LIVE_STORE =
+            """
+            window.fetch = (fetch => async (...request) => {
+              const response = await fetch(...request);
+              const warnings = ['partition 0 of the span log has no live-store'];
+              return String(request[0]).includes('api/errors/')
+                ? Response.json({ ...await response.json(), warnings }) : response;
+            })(window.fetch);
+            """;
+
     @Test
     void opensWithoutTheServerAndShowsMarkupAsText(Browser browser, @TempDir Path folder)
             throws Exception {
@@ -29,6 +40,8 @@ class IncidentReportTest {
             try (Browser.Visit _ = browser.visit(tempo.address("/ui/?p=incidents"))) {
                 browser.click(".incident", "web");
                 browser.saveIn(folder);
+                browser.see(".impact", "30 requests");
+                browser.run(LOSE_A_LIVE_STORE);
                 browser.click("button", "Download report");
                 String id = browser.address().replaceAll(".*incident=([^&]+).*", "$1");
                 file = browser.saved(folder.resolve("incident-" + id + ".html"));
@@ -38,6 +51,7 @@ class IncidentReportTest {
 
         try (Browser.Visit _ = browser.visit(file.toUri().toString())) {
             browser.see("header", "30 requests failed");
+            browser.see(".note", "partition 0 of the span log has no live-store");
             browser.see(".chart svg .line", "");
             browser.see(".exception", MARKUP);
             browser.see(".impact", "30 requests");
