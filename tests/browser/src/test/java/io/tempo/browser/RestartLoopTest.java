@@ -144,6 +144,8 @@ class RestartLoopTest extends WithEmptyServer {
         browser.open(tempo.address("/ui/"));
         browser.point(".brand");
         browser.see(".found .runs", "job · 16 runs");
+        // On a loaded machine, the page would rest after each update until its cursor has expired.
+        browser.run("const now = performance.now(); performance.now = () => now");
         browser.awaitAnswer("cursor=0");
         // The first update reads everything, and so does one after the page has fallen behind.
         long pages = 1;
