@@ -121,6 +121,17 @@ class MaxTracesTest {
         return limited(SHOP, SpanSource.PRESENT, question);
     }
 
+    /** The split traces with errors fit into the memory, but not all split traces. */
+    private static <T> T withLittleMemory(SpanSource source, Question<T> question)
+            throws Exception {
+        return source.askWithin(
+                4 << 20,
+                session -> {
+                    session.limitTo(MAX_TRACES);
+                    return question.of(session);
+                });
+    }
+
     private static DiagnosisFilter plan(String plan) {
         return plan == null ? ALL : ALL.withQuery("{ span.plan = `" + plan + "` }");
     }
@@ -143,7 +154,8 @@ class MaxTracesTest {
     @CsvSource({", 6401, 216, 256", "gold, 4252, 212, 252"})
     void failedRequestsAreExactAndTheOthersAreMarked(
             String plan, long requests, long failed, long withErrors) throws Exception {
-        RequestReport report = limited(session -> Requests.count(session, plan(plan), 10));
+        RequestReport report =
+                withLittleMemory(SHOP, session -> Requests.count(session, plan(plan), 10));
 
         assertThat(report.failedRequests()).isEqualTo(failed);
         assertThat(report.requestsWithErrors()).isEqualTo(withErrors);
@@ -177,6 +189,7 @@ class MaxTracesTest {
                 new SpanSource()
                         .withRandomIds(new Random(1))
                         .add(START, 6_000, stock)
+                        .add(START, 6_000, server("web", 1, call("stock", stock)))
                         .add(START, 7, server("web", 1, call("stock", stock)).failing("declined"))
                         .inBlocks(
                                 one ->
@@ -185,10 +198,7 @@ class MaxTracesTest {
                                                 : 0);
 
         RequestReport report =
-                limited(
-                        source,
-                        SpanSource.PRESENT,
-                        session -> Requests.count(session, plan("gold"), 10));
+                withLittleMemory(source, session -> Requests.count(session, plan("gold"), 10));
 
         assertThat(report.estimated()).contains("requests");
         assertThat(report.failedRequests()).isEqualTo(7);
@@ -226,6 +236,14 @@ class MaxTracesTest {
                     assertThat(traces.errors().traces()).isEqualTo(8_000);
                     return null;
                 });
+    }
+
+    @Test
+    void aFilterIsCountedExactlyIfItsJoinFitsIntoMemory() throws Exception {
+        RequestReport report = limited(session -> Requests.count(session, plan("gold"), 10));
+
+        assertThat(report.requests()).isEqualTo(4_252);
+        assertThat(report.estimated()).isEmpty();
     }
 
     @Test
@@ -269,7 +287,8 @@ class MaxTracesTest {
     }
 
     private static double shareOf(DiagnosisFilter filter) throws Exception {
-        return limited(
+        return withLittleMemory(
+                SHOP,
                 session -> FilteredTraces.of(session, filter, 10).readPlan().window().share());
     }
 

@@ -128,7 +128,12 @@ public final class DiagnosisSession {
 
     /** Makes a plan, and returns its reader. An earlier reader of the same traces is reused. */
     FactReader read(Decision<FactPlan> decision) throws InterruptedException {
-        FactReader reader = new FactReader(this, plan(decision));
+        return readerOf(plan(decision));
+    }
+
+    /** As {@link #read}, without reporting the plan to {@code explain}. */
+    FactReader readerOf(FactPlan plan) {
+        FactReader reader = new FactReader(this, plan);
         boolean isReusable =
                 !reader.plan().samplesBlocks() && reader.plan().join() != JoinStrategy.Simple.NONE;
         return isReusable ? readers.computeIfAbsent(reader.key(), _ -> reader) : reader;

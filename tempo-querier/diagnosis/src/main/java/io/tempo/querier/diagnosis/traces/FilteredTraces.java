@@ -135,6 +135,11 @@ public final class FilteredTraces {
         FactPlan ofAll = session.decide((planner, _) -> planner.within(most, complete, 1));
         boolean dependsOnFilter =
                 needsSuccesses && !filter.isEverything() && !ofAll.equals(complete);
+        if (dependsOnFilter && joinFits(session, complete)) {
+            // A sample would save nothing: the filter is tested in every row group with an error.
+            return new FilteredTraces(
+                    session, filter, session.read((_, _) -> complete), spec, null);
+        }
         double selected = dependsOnFilter ? selectedShare(session, filter, ofAll) : 1;
         FactPlan limited = session.decide((planner, _) -> planner.within(most, complete, selected));
         boolean isUnfair =
@@ -144,6 +149,12 @@ public final class FilteredTraces {
         FilteredTraces traces = new FilteredTraces(session, filter, reader, spec, null);
         traces.complete = reader.plan().window().equals(complete.window()) ? null : complete;
         return traces;
+    }
+
+    /** Returns whether all split traces of a plan can be joined within the memory. */
+    private static boolean joinFits(DiagnosisSession session, FactPlan plan)
+            throws InterruptedException {
+        return session.releasing(() -> session.readerOf(plan).listing().window().share() == 1);
     }
 
     /** Estimates from a sample, without a join, which fraction of all traces passes a filter. */
