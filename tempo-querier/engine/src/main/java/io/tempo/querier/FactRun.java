@@ -8,6 +8,7 @@ import io.tempo.core.recent.RecentPart;
 import io.tempo.core.recent.SegmentSlice;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.traceql.engine.SearchStats;
+import io.tempo.querier.facts.CountSpans;
 import io.tempo.querier.facts.FactQuery;
 import io.tempo.querier.facts.FactResult;
 import io.tempo.querier.facts.FindSpansWithoutFacts;
@@ -22,6 +23,7 @@ import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -111,6 +113,11 @@ final class FactRun {
         }
         try {
             BlockReader block = store.open(index.block());
+            if (fromRowGroup == 0
+                    && toRowGroup >= block.rowGroupCount()
+                    && answerFromRollup(block, index)) {
+                return;
+            }
             for (int g = fromRowGroup; g < Math.min(toRowGroup, block.rowGroupCount()); g++) {
                 answer(new BlockFacts(block, g, index, context));
             }
@@ -119,10 +126,39 @@ final class FactRun {
         }
     }
 
+    /** Returns false if the query needs the block's span facts. */
+    private boolean answerFromRollup(BlockReader block, BlockIndexReader index) {
+        if (!(query instanceof CountSpans count)
+                || count.shortcut() != CountSpans.Shortcut.ROLLUPS) {
+            return false;
+        }
+        Optional<BlockCalls> calls = BlockCalls.read(block, index, count.spec(), context);
+        if (calls.isEmpty()) {
+            return false;
+        }
+        calls.get().addTo(answer.calls());
+        for (int g = 0; g < block.rowGroupCount(); g++) {
+            answer(
+                    new BlockFacts(block, g, index, context),
+                    calls.get().hasErrors() ? (_, _) -> {} : count::addErrors);
+        }
+        return true;
+    }
+
+    /** The work on one row group. */
+    @FunctionalInterface
+    private interface Step {
+        void run(FactSource source, FactResult.Builder answer) throws IOException;
+    }
+
     private void answer(FactSource source) {
+        answer(source, query::answer);
+    }
+
+    private void answer(FactSource source, Step step) {
         try {
             context.job.begin(MemoryCategory.SCAN, 0);
-            query.answer(source, answer);
+            step.run(source, answer);
             context.job.hold(answer.memoryBytes());
             visited++;
         } catch (IOException | UncheckedIOException e) {

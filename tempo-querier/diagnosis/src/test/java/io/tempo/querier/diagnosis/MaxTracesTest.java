@@ -305,7 +305,7 @@ class MaxTracesTest {
                         tuple("service:audit", 0L),
                         tuple("service:mailer", 0L),
                         tuple("external:bank.example", 0L));
-        assertThat(map.edges().getFirst().calls()).isCloseTo(6_316, withinPercentage(15));
+        assertThat(map.edges().getFirst().calls()).isEqualTo(6_300);
         assertThat(map.edges().stream().skip(2).map(Edge::calls)).containsExactly(2L, 1L, 1L, 1L);
         assertThat(map.edges()).allMatch(edge -> edge.estimated() && edge.unanswered() == 0);
         assertThat(map.nodes())
@@ -354,6 +354,89 @@ class MaxTracesTest {
                 .containsExactly(tuple("backup", 4L, 1L, true), tuple("report", 2L, 0L, true));
     }
 
+    @ParameterizedTest
+    @CsvSource({"-10, 200", "0, 119", "7, 73", "61, 200"})
+    void theMapOfUnsplitTracesHasTheExactCountsAndLatencies(long from, long to) throws Exception {
+        SpanSource source = new SpanSource().withRandomIds(new Random(1));
+        for (long minute : new long[] {START, START + 60}) {
+            source.add(minute, 2_000, order("gold", ""))
+                    .add(minute, 120, order("gold", "sold out"))
+                    .add(minute, 7, client("cron", 90, server("archive", 80)));
+        }
+        DiagnosisFilter range = ALL.during(START + from, START + to);
+
+        // First without an index, then with one.
+        assertCountsAsWithoutLimit(source, range);
+        assertCountsAsWithoutLimit(source.inBlocks(_ -> 0), range);
+    }
+
+    @Test
+    void theMapOfAnOutageThatExceedsTheMemoryHasExactFailures() throws Exception {
+        SpanSource outage =
+                new SpanSource()
+                        .withRandomIds(new Random(1))
+                        .add(START, 4_000, order("gold", "down"))
+                        .inBlocks(_ -> 0);
+
+        ServiceMap map =
+                withLittleMemory(
+                        outage,
+                        session -> {
+                            MapBuilder builder = new MapBuilder(session, ALL);
+                            builder.addCalls(session.now());
+                            assertThat(builder.hasExactFailures()).isTrue();
+                            return builder.build();
+                        });
+
+        assertThat(map.edges()).extracting(Edge::failed).containsExactly(4_000L);
+    }
+
+    @Test
+    void theMapCountsNoRequestsOfSidecars() throws Exception {
+        Call sidecar = server("linkerd-proxy", 2, client("linkerd-proxy", 2, server("stock", 1)));
+        SpanSource source =
+                new SpanSource()
+                        .withRandomIds(new Random(1))
+                        .add(START, 3_000, server("web", 1))
+                        .add(START, 2, server("web", 3, call("stock", sidecar)));
+
+        assertCountsAsWithoutLimit(source.inBlocks(_ -> 0), ALL);
+    }
+
+    @Test
+    void splitCallsWithoutAnAddressLeaveNoUnknownServer() throws Exception {
+        SpanSource source =
+                new SpanSource()
+                        .withRandomIds(new Random(1))
+                        .add(
+                                START,
+                                3_000,
+                                server("web", 1, client("web", 1, server("stock", 1).named("far"))))
+                        .inBlocks(
+                                one ->
+                                        one.getScopeSpans(0).getSpans(0).getName().equals("far")
+                                                ? 1
+                                                : 0);
+
+        assertCountsAsWithoutLimit(source, ALL);
+
+        // The sample misses the only split call of this caller.
+        source.add(START, 500, server("app", 1, client("app", 1, server("stock", 1))))
+                .add(START, 1, server("app", 1, client("app", 1, server("stock", 1).named("far"))))
+                .inBlocks(one -> one.getScopeSpans(0).getSpans(0).getName().equals("far") ? 1 : 0);
+        assertThat(map(source, SpanSource.PRESENT, ALL).edges())
+                .extracting(Edge::to)
+                .containsOnly("service:stock");
+    }
+
+    private static void assertCountsAsWithoutLimit(SpanSource source, DiagnosisFilter range)
+            throws Exception {
+        assertThat(map(source, SpanSource.PRESENT, range))
+                .usingRecursiveComparison()
+                .ignoringFields("nodes.estimated", "edges.estimated")
+                .isEqualTo(source.map(range));
+    }
+
     @Test
     void theMapOfAFilterIsNotSampled() throws Exception {
         assertThat(map(SHOP, SpanSource.PRESENT, plan("gold")).edges())
@@ -365,7 +448,6 @@ class MaxTracesTest {
     void theMapShowsStoppedCallsButNotRareOnesThatOnlyPause() throws Exception {
         SpanSource source = new SpanSource().withRandomIds(new Random(1));
         source.add(START, 6_000, server("web", 1, call("db.example")));
-        // The sample has some of these, each of which then stands for 16 calls.
         for (int rare = 0; rare < 40; rare++) {
             source.add(START, 2, server("web", 1, call("rare" + rare, server("rare" + rare, 1))));
         }

@@ -1,7 +1,6 @@
 package io.tempo.querier.facts;
 
 import com.google.common.collect.Iterables;
-import com.google.common.collect.Maps;
 
 import io.tempo.core.calls.CallTarget;
 import io.tempo.core.calls.Calls;
@@ -10,6 +9,7 @@ import io.tempo.core.index.facts.BoundarySpan;
 import io.tempo.core.index.facts.Durations;
 import io.tempo.core.index.facts.SpanDimensions;
 import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.index.rollup.RollupCalls;
 import io.tempo.core.jobs.RowsMessages;
 import io.tempo.core.model.SpanOutcome;
 import io.tempo.core.split.SourceId;
@@ -31,8 +31,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntToDoubleFunction;
+import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * Counts the calls between services and the requests that each service receives, for the service
@@ -134,31 +137,53 @@ public final class CallCounts {
 
     /** Adds the counts of other spans, each of which represents {@code weight} times as many. */
     public void add(CallCounts other, double weight) {
+        add(other, _ -> weight);
+    }
+
+    /** Adds other counts with a weight for each group. Those with the weight 0 are left out. */
+    public void add(CallCounts other, ToDoubleFunction<Group> weights) {
         sharedIdTraces.addAll(other.sharedIdTraces);
         coarseBuckets = Math.max(coarseBuckets, other.coarseBuckets);
-        if (weight > 0) {
-            other.groups.forEach(
-                    (group, durations) -> {
-                        Group scaled = new Group(group.service, group.call, weight * group.weight);
-                        Histogram known = groups.get(scaled);
-                        if (known == null) {
-                            boolean isRare =
-                                    durations.total() <= foldedCalls
-                                            && group.weight > 0
-                                            && group.call.outcome() != SpanOutcome.FAILED;
-                            known = histogramOf(isRare ? scaled.withOtherTarget() : scaled);
-                        }
-                        durations.forEach(known::add);
-                    });
-        }
+        other.groups.forEach(
+                (group, durations) -> {
+                    double weight = weights.applyAsDouble(group);
+                    if (weight <= 0) {
+                        return;
+                    }
+                    Group scaled = new Group(group.service, group.call, weight * group.weight);
+                    Histogram known = groups.get(scaled);
+                    if (known == null) {
+                        boolean isRare =
+                                durations.total() <= foldedCalls
+                                        && group.weight > 0
+                                        && group.call.outcome() != SpanOutcome.FAILED;
+                        known = histogramOf(isRare ? scaled.withOtherTarget() : scaled);
+                    }
+                    durations.forEach(known::add);
+                });
         foldIfFull();
     }
 
-    /** Replaces the groups of spans with errors by those of other counts of the same traces. */
-    public void takeErrorsOf(CallCounts other) {
-        groups.keySet().removeIf(group -> group.call.outcome() != SpanOutcome.OK);
-        groups.putAll(Maps.filterKeys(other.groups, one -> one.call.outcome() != SpanOutcome.OK));
-        coarseBuckets = Math.max(coarseBuckets, other.coarseBuckets);
+    /**
+     * Returns the counts of a block's rollup.
+     *
+     * @throws IOException if its index is missing or damaged
+     */
+    public static CallCounts ofRollup(RollupCalls rollup) throws IOException {
+        CallCounts counts = new CallCounts(FactResult.MAX_COUNT_BYTES);
+        rollup.read(
+                one -> {
+                    SpanDimensions.Call call =
+                            new SpanDimensions.Call(
+                                    one.parentService(), one.target(), one.outcome());
+                    return counts.histogramOf(new Group(one.service(), call, one.weight()))::add;
+                });
+        return counts;
+    }
+
+    /** Removes the groups that pass a test. */
+    public void removeIf(Predicate<Group> test) {
+        groups.keySet().removeIf(test);
     }
 
     /** Folds the least important groups if the budget is used up. It invalidates all counters. */
@@ -302,12 +327,21 @@ public final class CallCounts {
      *     for; 0 if its spans were not counted
      */
     public void addLinks(FragmentJoin join, CountSpec spec, ToDoubleFunction<SourceId> weights) {
+        addLinks(join, spec, weights, _ -> true);
+    }
+
+    /** As the other {@code addLinks}, for the traces whose keys pass a test. */
+    public void addLinks(
+            FragmentJoin join,
+            CountSpec spec,
+            ToDoubleFunction<SourceId> weights,
+            LongPredicate traces) {
         Map<String, CallTarget> targets = new HashMap<>();
         for (int trace = 0; trace < join.size(); trace++) {
             if (trace % TRACES_PER_CHECK == 0) {
                 foldIfFull();
             }
-            if (!join.isSplit(trace)) {
+            if (!join.isSplit(trace) || !traces.test(join.key(trace))) {
                 continue;
             }
             List<FragmentJoin.Fragment> fragments = join.fragments(trace);
@@ -417,9 +451,10 @@ public final class CallCounts {
      * The keys of the traces of which {@link #addLinks} needs all spans; see {@link SharedIdCalls}
      * and {@link JoinedCalls}.
      */
-    public KeyBloomFilter sharedIdTraces() {
-        KeyBloomFilter traces = new KeyBloomFilter(sharedIdTraces.size());
-        sharedIdTraces.forEach(traces::add);
+    public static KeyBloomFilter sharedIdTraces(CallCounts... counts) {
+        List<Long> keys = Stream.of(counts).flatMap(one -> one.sharedIdTraces.stream()).toList();
+        KeyBloomFilter traces = new KeyBloomFilter(keys.size());
+        keys.forEach(traces::add);
         return traces;
     }
 

@@ -5,6 +5,7 @@ import io.tempo.core.index.facts.BoundarySpan;
 import io.tempo.core.index.facts.SpanCounter;
 import io.tempo.core.index.facts.SpanFacts;
 import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.model.SpanOutcome;
 import io.tempo.querier.facts.join.SharedIdCalls;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
@@ -31,8 +32,35 @@ public record CountSpans(
         CountSpec spec,
         boolean withCalls,
         KeyBloomFilter parents,
-        KeyBloomFilter withSharedIds)
+        KeyBloomFilter withSharedIds,
+        Shortcut shortcut)
         implements FactQuery {
+    /**
+     * The work that a job may save. The query-frontend must not rely on it, since release 0.11
+     * takes no shortcut. The order is that of the message.
+     */
+    public enum Shortcut {
+        NONE,
+        /**
+         * Only the calls of all traces are wanted, so a job on a whole block may read its rollup.
+         */
+        ROLLUPS,
+        /** No counts are wanted, so a job may skip the traces that are not split. */
+        ONLY_BOUNDARY_SPANS
+    }
+
+    /** Counts only the calls and requests with errors, in all traces of a row group. */
+    public void addErrors(FactSource source, FactResult.Builder answer) throws IOException {
+        TraceFacts traces = source.traces();
+        BitSet rows = new BitSet();
+        traces.rowsWithErrors().stream()
+                .filter(row -> window().has(traces, row))
+                .forEach(rows::set);
+        FactResult.Builder all = new FactResult.Builder();
+        count(source, traces, rows, 1, false, all);
+        answer.calls.add(all.calls, group -> group.call().outcome() == SpanOutcome.OK ? 0 : 1);
+    }
+
     @Override
     public ReadWindow window() {
         return selectedTraces.window();
@@ -48,7 +76,9 @@ public record CountSpans(
             rows.whole().or(rows.fragments());
             rows.fragments().clear();
         }
-        count(source, rows.traces(), rows.whole(), weight, false, answer);
+        if (shortcut != Shortcut.ONLY_BOUNDARY_SPANS) {
+            count(source, rows.traces(), rows.whole(), weight, false, answer);
+        }
         count(
                 source,
                 rows.traces(),

@@ -146,6 +146,7 @@ public final class FactQueryCodec {
         return message.setSelection(message(count.selectedTraces()))
                 .setPlan(message(count.spec()))
                 .setWithCalls(count.withCalls())
+                .setShortcutValue(count.shortcut().ordinal())
                 .setParents(count.parents().toMessage())
                 .build();
     }
@@ -244,7 +245,12 @@ public final class FactQueryCodec {
                 spec(message.getPlan()),
                 message.getWithCalls(),
                 KeyBloomFilter.of(message.getParents()),
-                KeyBloomFilter.of(message.getWithSharedIds()));
+                KeyBloomFilter.of(message.getWithSharedIds()),
+                switch (message.getShortcut()) {
+                    case ROLLUPS -> CountSpans.Shortcut.ROLLUPS;
+                    case ONLY_BOUNDARY_SPANS -> CountSpans.Shortcut.ONLY_BOUNDARY_SPANS;
+                    case NONE, UNRECOGNIZED -> CountSpans.Shortcut.NONE;
+                });
     }
 
     private static ListMatchingTraces query(RowsMessages.ListMatchingTracesQuery message)

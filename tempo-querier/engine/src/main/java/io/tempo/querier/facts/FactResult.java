@@ -80,6 +80,11 @@ public record FactResult(
             return routes;
         }
 
+        /** Returns the counts to which the job adds calls. */
+        public CallCounts calls() {
+            return calls;
+        }
+
         /** Returns the table to which counts are added. Every call must pass the same spec. */
         CountTable countTable(CountSpec spec) {
             countTable = countTable.spec().equals(spec) ? countTable : new CountTable(spec);

@@ -205,7 +205,8 @@ public record OrphanSpans(
                 count.spec(),
                 count.withCalls(),
                 count.parents().isEmpty() ? KeyBloomFilter.NONE : parents,
-                count.withSharedIds());
+                count.withSharedIds(),
+                count.shortcut());
     }
 
     private SelectedTraces narrow(SelectedTraces selectedTraces) {

@@ -24,6 +24,9 @@ record Dimension(Type type, FieldExpression expression, String text) {
     static final Dimension OUTCOME = of(Type.TEXT, "span:outcome");
     static final Dimension FULL_SERVICE = of(Type.TEXT, "span:service");
     static final Dimension OPERATION = of(Type.TEXT, "span:operation");
+    static final Dimension PARENT_SERVICE = of(Type.TEXT, "span:parentService");
+    static final Dimension CALL_OUTCOME = of(Type.TEXT, "span:callOutcome");
+    static final Dimension CALL_TARGET = of(Type.TEXT, "span:callTarget");
     static final Dimension ROOT = of(Type.CONDITION, "nestedSetParent < 0");
 
     /**

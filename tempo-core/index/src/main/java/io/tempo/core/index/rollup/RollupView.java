@@ -40,9 +40,9 @@ enum RollupView {
             Intrinsic.DURATION,
             List.of(
                     FULL_SERVICE,
-                    Dimension.of(Dimension.Type.TEXT, "span:parentService"),
-                    Dimension.of(Dimension.Type.TEXT, "span:callOutcome"),
-                    Dimension.of(Dimension.Type.TEXT, "span:callTarget")),
+                    Dimension.PARENT_SERVICE,
+                    Dimension.CALL_OUTCOME,
+                    Dimension.CALL_TARGET),
             Calls.CONDITION),
 
     /** Spans with links, for the service map. */

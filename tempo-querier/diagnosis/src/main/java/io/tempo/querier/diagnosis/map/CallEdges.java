@@ -91,7 +91,7 @@ final class CallEdges {
     private Set<Ends> stopped(Map<Ends, List<CallGroup>> edges, long nowSeconds)
             throws InterruptedException {
         Set<Ends> stopped = new HashSet<>();
-        Map<Ends, List<CallGroup>> counted = source.filteredTraces().isLimited() ? null : edges;
+        Map<Ends, List<CallGroup>> counted = null;
         for (Outage outage :
                 Outage.ongoingIn(source.filteredTraces(), nowSeconds - ARRIVING_SECONDS)) {
             List<CallGroup> since = source.callsSince(outage.startSeconds());
@@ -105,11 +105,17 @@ final class CallEdges {
                         || edges.get(ends).stream().anyMatch(CallGroup::isFolded)) {
                     continue;
                 }
-                if (counted == null) {
+                boolean isScaled =
+                        sum(edges.get(ends), _ -> true).isEstimate()
+                                && !source.filteredTraces().isExact();
+                if (isScaled && counted == null) {
                     // One sampled call stands for many, and would make a rare edge look stopped.
                     counted = byEnds(source.callsSince(traces.startSeconds()));
                 }
-                if (outage.misses(count(counted.getOrDefault(ends, List.of()), _ -> true))) {
+                if (outage.misses(
+                        count(
+                                (isScaled ? counted : edges).getOrDefault(ends, List.of()),
+                                _ -> true))) {
                     stopped.add(ends);
                 }
             }

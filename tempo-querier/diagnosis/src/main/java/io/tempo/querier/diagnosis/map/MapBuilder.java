@@ -1,8 +1,6 @@
 package io.tempo.querier.diagnosis.map;
 
 import io.tempo.core.model.SpanOutcome;
-import io.tempo.core.otlp.KeyValues;
-import io.tempo.core.traceql.metrics.Series;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.map.ServiceMap.Edge;
 import io.tempo.querier.diagnosis.map.ServiceMap.Node;
@@ -22,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -35,9 +32,6 @@ public final class MapBuilder {
      * with failures are never dropped.
      */
     private static final int MAX_EDGES = 10_000;
-
-    private static final String REQUESTS =
-            "kind = server || kind = consumer || (nestedSetParent < 0 && kind != client)";
 
     private final MapSource source;
     private final DiagnosisFilter traces;
@@ -66,12 +60,6 @@ public final class MapBuilder {
     public void addCalls(Instant now) throws InterruptedException {
         FilteredTraces filteredTraces = source.filteredTraces();
         CallCounts counts = filteredTraces.calls();
-        List<CallGroup> joined = List.of();
-        if (filteredTraces.isLimited()) {
-            CallCounts failing = filteredTraces.withAllErrors().calls();
-            counts.takeErrorsOf(failing);
-            joined = CallGroup.of(failing);
-        }
         Map<String, Count> requests = new HashMap<>();
         Map<String, Count> failed = new HashMap<>();
         counts.groups()
@@ -114,81 +102,21 @@ public final class MapBuilder {
                     "There are so many connections that latencies are rounded by up to %s."
                             .formatted(ReportNumbers.percent(counts.durationError())));
         }
-        if (filteredTraces.isLimited()) {
-            Count failures =
-                    calls.stream()
-                            .filter(group -> group.outcome() != SpanOutcome.OK)
-                            .map(CallGroup::calls)
-                            .reduce(Count.NONE, Count::plus);
-            hasExactFailures =
-                    !filteredTraces.withAllErrors().marked().spans(failures).isEstimate();
-            completeSuccesses(calls, joined);
-        } else if (!filteredTraces.isExact() && traces.isEverything()) {
+        Count failures =
+                calls.stream()
+                        .filter(group -> group.outcome() != SpanOutcome.OK)
+                        .map(CallGroup::calls)
+                        .reduce(Count.NONE, Count::plus);
+        hasExactFailures = filteredTraces.marked().areOnlyErrorsExact(failures);
+        if (filteredTraces.marked().mayLackRareEvents() && traces.isEverything()) {
             addRare(calls, CallGroup.ofRollups(source, traces));
         }
         edges.addAll(new CallEdges(source, traces).find(calls, now.getEpochSecond()));
-        if (filteredTraces.isLimited()) {
-            completeRareServices();
-        }
     }
 
-    /**
-     * Counts the requests of the services that nobody calls, such as nightly jobs, if the sample
-     * has none of their successes. They would otherwise look idle, or as if they always failed.
-     */
-    private void completeRareServices() throws InterruptedException {
-        edges.forEach(edge -> add(edge.from(), 0, 0));
-        Set<String> rare = new HashSet<>(nodes.keySet());
-        rare.removeIf(id -> nodes.get(id).requests() > nodes.get(id).failed());
-        edges.forEach(edge -> rare.remove(edge.to()));
-        if (rare.isEmpty()) {
-            return;
-        }
-        String count = " | count_over_time() by (" + MapFields.SERVICE + ")";
-        for (Series series : source.measure(SpanQueries.where(traces, REQUESTS, count))) {
-            String id = Node.serviceId(KeyValues.text(series.labels(), MapFields.SERVICE));
-            if (rare.contains(id)) {
-                nodes.merge(id, Node.of(id, Math.round(series.values()[0]), 0), Node::max);
-                estimated.add(id);
-            }
-        }
-    }
-
-    /** Returns whether the numbers of failures are exact although other calls were sampled. */
+    /** Returns whether the numbers of failures are exact although other calls are estimates. */
     public boolean hasExactFailures() {
         return hasExactFailures;
-    }
-
-    /**
-     * Completes a sample of the successful calls.
-     *
-     * @param joined has the rare calls between blocks, which precomputed counts do not connect
-     */
-    private void completeSuccesses(List<CallGroup> calls, List<CallGroup> joined)
-            throws InterruptedException {
-        List<CallGroup> stored = CallGroup.ofRollups(source, traces);
-        stored.removeIf(group -> group.outcome() != SpanOutcome.OK);
-        addRare(calls, stored);
-        Map<List<Object>, Count> unanswered = new HashMap<>();
-        stored.stream()
-                .filter(group -> !group.isAnswered())
-                .forEach(group -> unanswered.merge(group.callerEnd(), group.calls(), Count::plus));
-        Set<List<Object>> known = calls.stream().map(CallGroup::ends).collect(Collectors.toSet());
-        for (CallGroup group : joined) {
-            if (group.isAnswered() && !known.contains(group.ends())) {
-                // If the caller's spans were counted already, this only tells who answers them.
-                boolean isCounted = unanswered.containsKey(group.callerEnd());
-                calls.add(group.withCalls(isCounted ? Count.NONE : group.calls()));
-            }
-        }
-        // Whether an external server is new, or calls have stopped, depends on small counts.
-        // Indexes have the true ones for the targets that never answer.
-        Stream.concat(calls.stream(), stored.stream())
-                .filter(CallGroup::isAnswered)
-                .forEach(group -> unanswered.remove(group.callerEnd()));
-        calls.replaceAll(
-                group ->
-                        group.withCalls(unanswered.getOrDefault(group.callerEnd(), group.calls())));
     }
 
     /**

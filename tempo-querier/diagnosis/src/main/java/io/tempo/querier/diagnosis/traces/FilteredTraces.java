@@ -29,6 +29,7 @@ import io.tempo.querier.plan.BlockSample;
 import io.tempo.querier.plan.Coverage;
 import io.tempo.querier.plan.FactPlan;
 import io.tempo.querier.plan.FactRequest;
+import io.tempo.querier.plan.JoinStrategy;
 import io.tempo.querier.plan.ReadBudget;
 import io.tempo.querier.plan.ReadPlanner;
 import io.tempo.querier.plan.SampleLimit;
@@ -559,14 +560,34 @@ public final class FilteredTraces {
     }
 
     /**
-     * Counts the calls between the services in these traces, and the requests to each service. If
-     * they are {@linkplain #isLimited limited}, the failures too are only those of the sample.
+     * Counts the calls between the services in these traces, and the requests to each service.
+     * Beyond the request's limit, {@link StoredCalls} estimates the successful calls between
+     * blocks.
      */
     public CallCounts calls() throws InterruptedException {
+        if (isLimited()) {
+            session.noteSample(readPlan().window().share());
+            if (!filter.isEverything()) {
+                return unlimited().calls();
+            }
+            if (!withAllErrors().readPlan().window().skipsSuccesses()) {
+                return withAllErrors().calls();
+            }
+            FactPlan sample =
+                    new FactPlan(
+                            readPlan().window(),
+                            readPlan().sources(),
+                            readPlan().coverage(),
+                            JoinStrategy.Simple.IN_FRONTEND);
+            return new StoredCalls(withAllErrors())
+                    .count(
+                            new FilteredTraces(
+                                    session, filter, session.readerOf(sample), spec, null));
+        }
         CallCounts calls =
                 countSpans(operations == null && !filter.isEverything(), true, KeyBloomFilter.NONE);
         // Split traces with Zipkin's shared span ids, sidecars or Jaeger's weight need all spans.
-        KeyBloomFilter withSharedIds = calls.sharedIdTraces();
+        KeyBloomFilter withSharedIds = CallCounts.sharedIdTraces(calls);
         return withSharedIds.isEmpty() ? calls : countSpans(false, true, withSharedIds);
     }
 
@@ -581,7 +602,13 @@ public final class FilteredTraces {
                 SpanCounts.count(
                         session,
                         reader,
-                        new CountSpans(selected, kinds, withCalls, parents, withSharedIds));
+                        new CountSpans(
+                                selected,
+                                kinds,
+                                withCalls,
+                                parents,
+                                withSharedIds,
+                                CountSpans.Shortcut.NONE));
         if (withOperations) {
             operations =
                     isLimited()

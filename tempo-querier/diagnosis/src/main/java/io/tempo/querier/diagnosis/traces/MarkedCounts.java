@@ -111,6 +111,21 @@ public final class MarkedCounts {
         return sum.markedIf(!isCertain(filteredTraces));
     }
 
+    /**
+     * Returns whether a sum of spans or calls with errors is exact, although {@link #spans} marks
+     * it.
+     */
+    public boolean areOnlyErrorsExact(Count errors) throws InterruptedException {
+        return filteredTraces.isLimited()
+                && !errors.isEstimate()
+                && isCertain(filteredTraces.withAllErrors());
+    }
+
+    /** Returns whether a rare error or call may have occurred although the counts lack it. */
+    public boolean mayLackRareEvents() throws InterruptedException {
+        return !filteredTraces.withAllErrors().isExact();
+    }
+
     /** Returns whether all traces were read, and no duplicate spans were detected. */
     private static boolean isCertain(FilteredTraces traces) throws InterruptedException {
         return traces.isExact() && traces.repeats() == 0;
