@@ -325,6 +325,23 @@ class ArchitectureTest {
                 .check(MainClasses.ALL);
     }
 
+    /** A report gets counts that are combined and marked, however the traces were sampled. */
+    @Test
+    void reportsDoNotAskHowTracesAreSampled() {
+        noClasses()
+                .that()
+                .resideInAPackage("io.tempo.querier.diagnosis..")
+                .and()
+                .resideOutsideOfPackage("io.tempo.querier.diagnosis.traces")
+                .should()
+                .callMethodWhere(
+                        target(
+                                nameMatching(
+                                        "samplesBlocks|isLimited|isJoinedInQueriers|withAllErrors"
+                                                + "|onlyErrors|skipsSuccesses|sampledShare")))
+                .check(MainClasses.ALL);
+    }
+
     @Test
     void noHadoop() {
         noClasses().should().dependOnClassesThat().resideInAPackage("org.apache.hadoop..")

@@ -231,8 +231,7 @@ class MaxTracesTest {
                 session -> {
                     session.limitTo(MAX_TRACES);
                     FilteredTraces traces = FilteredTraces.of(session, ALL, 10, Kind.ERROR);
-                    assertThat(traces.withAllErrors().readPlan())
-                            .isEqualTo(traces.unlimited().readPlan());
+                    assertThat(traces.marked().mayLackRareEvents()).isFalse();
                     assertThat(traces.errors().traces()).isEqualTo(8_000);
                     return null;
                 });

@@ -127,7 +127,7 @@ final class RunErrors {
     /** Returns whether an error that the counts lack did not occur. */
     private static boolean isComplete(FilteredTraces traces, SampledRequests sample)
             throws InterruptedException {
-        return traces.withAllErrors().isExact()
+        return !traces.marked().mayLackRareEvents()
                 && !traces.errors().isCut()
                 && traces.session().unreadable().isEmpty()
                 && sample.traces().stream().noneMatch(one -> one.details().adjustedCount() > 1);

@@ -69,8 +69,7 @@ final class ErrorTimeline {
         DiagnosisFilter before = filteredTraces.filter().before(filteredTraces.filter().seconds());
         CountSpec ofBefore = before.countSpec(before.seconds(), Kind.TRACE, Kind.ERROR);
         boolean isSampled =
-                filteredTraces.readPlan().samplesBlocks()
-                        && !filteredTraces.filter().isEverything();
+                filteredTraces.marked().hasGaps() && !filteredTraces.filter().isEverything();
         CountSpec ofRange =
                 isSampled
                         ? filteredTraces.spec().of(Kind.TRACE, Kind.ERROR)

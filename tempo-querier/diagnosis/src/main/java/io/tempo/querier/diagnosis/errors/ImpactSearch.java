@@ -43,8 +43,7 @@ final class ImpactSearch {
         int size = ReadBudget.ATTRIBUTE_TRACES;
         LongStream errors = group.members().stream().mapToLong(ListMatchingTraces::hashOf);
         AttributeSampler.Picked failing =
-                new AttributeSampler(filteredTraces.withAllErrors())
-                        .pick(ListMatchingTraces.Test.ERROR, errors, size);
+                filteredTraces.errorSampler().pick(ListMatchingTraces.Test.ERROR, errors, size);
         List<WeightedTrace> hit = scaled(paths.search(failing, filteredTraces.filter()));
         // Take the other requests from all traces, since the filter often selects only failed
         // requests.

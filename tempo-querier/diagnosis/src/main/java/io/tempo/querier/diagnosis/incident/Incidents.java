@@ -338,7 +338,7 @@ public final class Incidents {
         DiagnosisFilter time = filter.during(start - back, end);
         FilteredTraces filteredTraces = FilteredTraces.of(session, time, time.seconds());
         filteredTraces = isQuick ? filteredTraces : filteredTraces.unlimited();
-        if (filteredTraces.readPlan().samplesBlocks() || reader.isOverfull()) {
+        if (filteredTraces.marked().hasGaps() || reader.isOverfull()) {
             // The series of a sample of blocks have gaps, in which nothing can be detected.
             warnings.add(
                     "The time range has too many traces to find incidents that stand out only among"

@@ -148,7 +148,7 @@ final class CallEdges {
         doubtful.removeIf(ends -> !edges.get(ends).stream().allMatch(mayArrive));
         if (doubtful.isEmpty()
                 || start >= traces.endSeconds()
-                || !source.filteredTraces().isExactUnlessLimited()) {
+                || !source.filteredTraces().marked().canShowAbsence()) {
             return 0;
         }
         Map<Ends, List<CallGroup>> newest = byEnds(source.callsSince(start));

@@ -71,14 +71,13 @@ final class MapSource {
 
     /**
      * Runs a metrics query that gives one value for its whole range, without combining the spans
-     * that a trace has in different blocks. If the map's traces are limited, its counts replace
-     * those of the sample, and so have the weights of spans too.
+     * that a trace has in different blocks.
      */
     List<Series> measure(DiagnosisFilter query) throws InterruptedException {
         String hints =
                 session.isLong(traces) ? "join=false, " + session.scanLimitHint() : "join=false";
-        if (filteredTraces != null && filteredTraces.isLimited()) {
-            hints += ", extrapolate=true";
+        if (filteredTraces != null) {
+            hints = filteredTraces.metricsHints(hints);
         }
         MetricsAnswer answer =
                 session.metrics(query.query() + " with (" + hints + ")", query.instant());
@@ -118,11 +117,7 @@ final class MapSource {
             return search(SpanQueries.where(time, condition, stages), limit);
         }
         if (searched == null) {
-            searched =
-                    filteredTraces().readPlan().samplesBlocks()
-                            ? FilteredTraces.of(
-                                    session, time, ReadBudget.SMALL_SAMPLE, time.seconds())
-                            : filteredTraces();
+            searched = filteredTraces().forExamples(time);
         }
         return searched
                 .searchAmongThoseOf(

@@ -38,7 +38,7 @@ record Outage(String service, long startSeconds, double failed, double growth) {
     static List<Outage> ongoingIn(FilteredTraces filteredTraces, long settledSecond)
             throws InterruptedException {
         CountSpec spec = filteredTraces.spec();
-        if (!filteredTraces.isExactUnlessLimited() || settledSecond < spec.startSecond()) {
+        if (!filteredTraces.marked().canShowAbsence() || settledSecond < spec.startSecond()) {
             return List.of();
         }
         int steps = (int) spec.stepOf(Math.min(settledSecond, spec.endSecond())) + 1;

@@ -173,7 +173,7 @@ public final class FilteredTraces {
     }
 
     /** Returns whether the request's limit leaves only a share of the traces without errors. */
-    public boolean isLimited() {
+    boolean isLimited() {
         return complete != null;
     }
 
@@ -186,7 +186,7 @@ public final class FilteredTraces {
      * Returns traces that have each trace with errors that a request without a limit would read.
      * They may lack any of the others.
      */
-    public FilteredTraces withAllErrors() throws InterruptedException {
+    FilteredTraces withAllErrors() throws InterruptedException {
         if (isLimited() && errorsOfAll == null) {
             FilteredTraces failing = readBy((planner, _) -> planner.failures(complete), spec);
             // In an outage they may be too many for the frontend, and are most of the work anyway.
@@ -261,6 +261,18 @@ public final class FilteredTraces {
         return page.isExact() ? Optional.of(page) : Optional.empty();
     }
 
+    /** Returns traces of the same filter in which to search for examples of a time range. */
+    public FilteredTraces forExamples(DiagnosisFilter time) throws InterruptedException {
+        return readPlan().samplesBlocks()
+                ? of(session, time, ReadBudget.SMALL_SAMPLE, time.seconds())
+                : this;
+    }
+
+    /** Returns the given hints of a metrics query, plus those it needs to complete these counts. */
+    public String metricsHints(String hints) {
+        return isLimited() ? hints + ", extrapolate=true" : hints;
+    }
+
     /** Returns the traces of the same time range without the filter. */
     public FilteredTraces everything() {
         if (filter.isEverything()) {
@@ -280,6 +292,11 @@ public final class FilteredTraces {
         plain.complete = complete;
         plain.withErrorDetails = false;
         return plain;
+    }
+
+    /** Returns a sampler that can pick any of the traces with errors. */
+    public AttributeSampler errorSampler() throws InterruptedException {
+        return new AttributeSampler(withAllErrors());
     }
 
     /** Returns the reader that runs queries on the sources of these traces. */
@@ -385,11 +402,6 @@ public final class FilteredTraces {
     /** Returns whether all traces of the range were read, and the filter was tested on each. */
     public boolean isExact() throws InterruptedException {
         return !isLimited() && !readPlan().samplesBlocks() && readPlan().isExact(selectedTraces());
-    }
-
-    /** Returns whether all traces were read, or would be without the request's limit. */
-    public boolean isExactUnlessLimited() throws InterruptedException {
-        return isLimited() || isExact();
     }
 
     /** Returns the counts that pages show, each of which says whether it is an estimate. */

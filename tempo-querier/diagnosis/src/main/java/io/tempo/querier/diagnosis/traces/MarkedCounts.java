@@ -126,6 +126,18 @@ public final class MarkedCounts {
         return !filteredTraces.withAllErrors().isExact();
     }
 
+    /** Returns whether counts over time have gaps, where no block was read. */
+    public boolean hasGaps() {
+        return filteredTraces.readPlan().samplesBlocks();
+    }
+
+    /**
+     * Returns whether the calls of a part of the range can be counted to see that some are absent.
+     */
+    public boolean canShowAbsence() throws InterruptedException {
+        return filteredTraces.isLimited() || filteredTraces.isExact();
+    }
+
     /** Returns whether all traces were read, and no duplicate spans were detected. */
     private static boolean isCertain(FilteredTraces traces) throws InterruptedException {
         return traces.isExact() && traces.repeats() == 0;
