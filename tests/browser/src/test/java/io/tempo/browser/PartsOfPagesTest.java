@@ -10,6 +10,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -122,6 +124,25 @@ class PartsOfPagesTest {
         browser.click(".attributes button", "Try again");
         browser.see(".differences", "zone-0");
         assertAskedOnce(browser, "api/incidents");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"release()", "timers.forEach((task) => task())"})
+    void theMapAsksForIncidentsOnceItHasArrivedOrIsLate(String event, Browser browser) {
+        open(browser, "Errors", "api.map");
+        browser.see(".error-groups", "disk full");
+        browser.run(
+                """
+                const later = window.setTimeout;
+                window.timers = [];
+                window.setTimeout = (task, millis) => (millis === 2000 ? -timers.push(task) : later(task, millis));
+                """);
+        browser.click("nav a", "Map");
+        browser.awaitAnswer("api/map");
+        assertThat(browser.countRequests("api/incidents")).isZero();
+
+        browser.run(event);
+        browser.awaitRequest("api/incidents");
     }
 
     private static void assertAskedOnce(Browser browser, String... requests) {
