@@ -93,7 +93,8 @@ final class Trial {
 
     void run(String name, Fault fault) throws Exception {
         Traffic traffic = cluster.traffic();
-        awaitCalm(Instant.MIN);
+        // Kafka's leaders may just have moved, and clients must connect to them before the fault.
+        awaitCalm(Instant.now().plusSeconds(CALM_SECONDS));
         logLengths.replaceAll((server, _) -> server.log().length());
         Instant began = Instant.now();
         List<Throwable> unreported = new ArrayList<>();
