@@ -32,7 +32,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntToDoubleFunction;
 import java.util.function.LongPredicate;
-import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -179,11 +178,6 @@ public final class CallCounts {
                     return counts.histogramOf(new Group(one.service(), call, one.weight()))::add;
                 });
         return counts;
-    }
-
-    /** Removes the groups that pass a test. */
-    public void removeIf(Predicate<Group> test) {
-        groups.keySet().removeIf(test);
     }
 
     /** Folds the least important groups if the budget is used up. It invalidates all counters. */

@@ -16,8 +16,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * Counts the calls of all traces without joining all split ones. Each source first counts its own
@@ -151,28 +149,6 @@ final class StoredCalls {
                     factors.putIfAbsent(group, 1.0);
                 });
         calls.add(sample.rest, group -> factors.getOrDefault(group.unweighted(), 0.0));
-        if (!links.isEmpty()) {
-            removeUnjoined(calls, inSample.keySet());
-        }
-    }
-
-    /**
-     * Removes a caller's rare unanswered successes without a target, if such calls of it are
-     * answered in the sample. They are probably split, and no address tells who answers them.
-     */
-    private static void removeUnjoined(CallCounts calls, Set<Group> sampled) {
-        String unknown = new CallTarget(CallTarget.Kind.EXTERNAL, "", "").text();
-        Set<CallerEnd> answered =
-                sampled.stream()
-                        .filter(StoredCalls::isAnswered)
-                        .map(CallerEnd::of)
-                        .collect(Collectors.toSet());
-        calls.removeIf(
-                group ->
-                        group.call().outcome() == SpanOutcome.OK
-                                && group.call().target().equals(unknown)
-                                && !sampled.contains(group.unweighted())
-                                && answered.contains(CallerEnd.of(group)));
     }
 
     private static Map<Group, Double> successes(CallCounts counts) {
