@@ -6,7 +6,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A patch that plants a bug, and the test that must notice it. docs/internals/planted-bugs.md describes the file.
+ * A patch that plants a bug, and the test that must notice it. docs/internals/planted-bugs.md
+ * describes the file.
  *
  * @param test {@code package.Class#method}
  * @param inVerify whether the test must be part of {@code ./build verify}
