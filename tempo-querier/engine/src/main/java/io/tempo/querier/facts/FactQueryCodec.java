@@ -275,8 +275,16 @@ public final class FactQueryCodec {
                 message.getEndSecond(),
                 message.getReachSeconds(),
                 message.getShare(),
-                message.getOnlyErrors(),
-                message.getSkipsSuccesses());
+                contentOf(message));
+    }
+
+    private static ReadWindow.Content contentOf(RowsMessages.Extent message) {
+        if (message.getOnlyErrors()) {
+            return ReadWindow.Content.FRAGMENTS_WITH_ERRORS;
+        }
+        return message.getSkipsSuccesses()
+                ? ReadWindow.Content.TRACES_WITH_ERRORS
+                : ReadWindow.Content.ALL;
     }
 
     static SelectedTraces selectedTraces(RowsMessages.Selection message) {

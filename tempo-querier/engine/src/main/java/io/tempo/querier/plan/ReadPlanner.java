@@ -16,6 +16,7 @@ import com.google.common.collect.TreeRangeSet;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.split.SourceId;
 import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.facts.scan.ReadWindow.Content;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
@@ -124,7 +125,7 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
         ReadWindow time = request.time();
         long margin = marginOf(all, time);
         ReadWindow window =
-                new ReadWindow(time.startSecond(), time.endSecond(), margin, 1, false, false);
+                new ReadWindow(time.startSecond(), time.endSecond(), margin, 1, Content.ALL);
         List<SourceSlice> sources = near(all, time, margin);
         long limit = budget.maxTraces() / (request.filter().isEmpty() ? 1 : 2);
         SampleLimit sample = request.limit();
@@ -189,10 +190,7 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
      * reads their fragments without errors, so it gives the same failures as the complete plan.
      */
     public FactPlan failures(FactPlan all) {
-        ReadWindow time = all.window();
-        ReadWindow window =
-                new ReadWindow(
-                        time.startSecond(), time.endSecond(), time.marginSeconds(), 1, false, true);
+        ReadWindow window = all.window().ofAll(Content.TRACES_WITH_ERRORS);
         return FactPlan.of(window, all.sources(), IN_FRONTEND);
     }
 
@@ -226,10 +224,7 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
      * groups in which it has errors. That is much cheaper, so it covers more.
      */
     public FactPlan errors(FactPlan all) {
-        ReadWindow time = all.window();
-        ReadWindow window =
-                new ReadWindow(
-                        time.startSecond(), time.endSecond(), time.marginSeconds(), 1, true, false);
+        ReadWindow window = all.window().ofAll(Content.FRAGMENTS_WITH_ERRORS);
         if (!(all.coverage() instanceof BlockSample sample)) {
             return FactPlan.of(window, all.sources(), IN_FRONTEND);
         }

@@ -82,7 +82,8 @@ final class FactWireTest {
         assertThat(sorted(JobCodec.encode(job).getRowsQuery().toByteString()))
                 .isEqualTo(sorted(bytes(query)));
         if (queryOf(job) instanceof CountTraces count) {
-            assertThat(count.window()).isEqualTo(new ReadWindow(1000, 1100, 60, 1, false, false));
+            assertThat(count.window())
+                    .isEqualTo(new ReadWindow(1000, 1100, 60, 1, ReadWindow.Content.ALL));
             assertThat(count.tests()).containsExactly("{ name = `charge` }", "{ status = error }");
         }
 

@@ -106,8 +106,9 @@ final class CallEdges {
                     continue;
                 }
                 boolean isScaled =
-                        sum(edges.get(ends), _ -> true).isEstimate()
-                                && !source.filteredTraces().isExact();
+                        source.filteredTraces()
+                                .marked()
+                                .mayBeScaledUp(sum(edges.get(ends), _ -> true));
                 if (isScaled && counted == null) {
                     // One sampled call stands for many, and would make a rare edge look stopped.
                     counted = byEnds(source.callsSince(traces.startSeconds()));

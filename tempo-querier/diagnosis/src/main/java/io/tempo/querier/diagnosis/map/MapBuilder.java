@@ -45,10 +45,6 @@ public final class MapBuilder {
 
     /** Creates a builder with an empty map. */
     public MapBuilder(DiagnosisSession session, DiagnosisFilter traces) {
-        if (!traces.isEverything()) {
-            // No precomputed count could tell which rare edges of a filter a sample has missed.
-            session.limitTo(Long.MAX_VALUE);
-        }
         this.source = new MapSource(session, traces);
         this.traces = traces;
     }

@@ -14,6 +14,7 @@ import io.tempo.querier.plan.ReadBudget;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -49,7 +50,7 @@ final class MapSource {
     FilteredTraces filteredTraces() throws InterruptedException {
         if (filteredTraces == null) {
             filteredTraces =
-                    FilteredTraces.of(session, traces, Math.ceilDiv(traces.seconds(), STEPS));
+                    FilteredTraces.forCalls(session, traces, Math.ceilDiv(traces.seconds(), STEPS));
         }
         return filteredTraces;
     }
@@ -87,14 +88,16 @@ final class MapSource {
 
     /**
      * Runs a metrics query in steps that are short enough to tell two runs of an application apart.
+     * Returns no series if the map has too many traces to scan them.
      */
     List<Series> measureOverTime(DiagnosisFilter query) throws InterruptedException {
         TimeAxis whole = query.instant();
         long step = TimeUnit.SECONDS.toNanos(Math.ceilDiv(query.seconds(), FINE_STEPS));
         TimeAxis axis = new TimeAxis(whole.startNanos(), whole.endNanos(), step, true);
-        MetricsAnswer answer = session.metrics(query.query(), axis);
-        warnings.addAll(answer.warnings());
-        return answer.series();
+        Optional<MetricsAnswer> result =
+                filteredTraces().scanIfCheap(() -> session.metrics(query.query(), axis));
+        result.map(MetricsAnswer::warnings).ifPresent(warnings::addAll);
+        return result.map(MetricsAnswer::series).orElse(List.of());
     }
 
     /** Returns the newest traces that match a search, each with one of its matching spans. */
@@ -113,8 +116,13 @@ final class MapSource {
     List<TraceMatch> examples(
             DiagnosisFilter time, String service, String condition, String stages, int limit)
             throws InterruptedException {
-        if (time.isEverything() || filteredTraces().isSmall()) {
-            return search(SpanQueries.where(time, condition, stages), limit);
+        DiagnosisFilter query = SpanQueries.where(time, condition, stages);
+        Optional<List<TraceMatch>> newest =
+                time.isEverything()
+                        ? Optional.of(search(query, limit))
+                        : filteredTraces().scanIfCheap(() -> search(query, limit));
+        if (newest.isPresent()) {
+            return newest.get();
         }
         if (searched == null) {
             searched = filteredTraces().forExamples(time);

@@ -45,7 +45,7 @@ final class MergedDatabases {
         }
         families.values().removeIf(family -> family.size() == family.keySet().size());
         int names = families.values().stream().mapToInt(SetMultimap::size).sum();
-        if (names == 0 || names > MAX_NAMES || !source.filteredTraces().isSmall()) {
+        if (names == 0 || names > MAX_NAMES) {
             return;
         }
         String calls = TARGET + " =~ `database:.*" + RestartedDatabases.UUID + ".*`";

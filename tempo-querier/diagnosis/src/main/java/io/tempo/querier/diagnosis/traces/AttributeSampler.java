@@ -310,7 +310,8 @@ public final class AttributeSampler {
             int first =
                     isBounded
                             ? ReadBudget.LIMITED_ATTRIBUTE_ROW_GROUPS
-                            : filteredTraces.isSmall() || filteredTraces.readPlan().samplesBlocks()
+                            : filteredTraces.readPlan().isSmall()
+                                            || filteredTraces.readPlan().samplesBlocks()
                                     ? scopes.size()
                                     : ReadBudget.ATTRIBUTE_ROW_GROUPS;
             int end = Math.min(scopes.size(), Math.max(first, 4 * asked));
@@ -356,7 +357,7 @@ public final class AttributeSampler {
         Set<Page> pages = new HashSet<>();
         double thinned = isBounded ? keepFullestRowGroups(found) : 1;
         int maxPages =
-                joined == null || !filteredTraces.isSmall()
+                joined == null || !filteredTraces.readPlan().isSmall()
                         ? ReadBudget.ATTRIBUTE_PAGES
                         : Integer.MAX_VALUE;
         for (Pick next :

@@ -4,8 +4,6 @@ import io.tempo.core.counts.CountTable;
 import io.tempo.querier.facts.ReportNumbers;
 import io.tempo.querier.facts.TraceCounts;
 import io.tempo.querier.facts.scan.SelectedTraces;
-import io.tempo.querier.plan.BlockSample;
-import io.tempo.querier.plan.Coverage;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -15,19 +13,14 @@ import java.util.Optional;
  * The warnings about what {@link FilteredTraces} has counted so far. Whatever has not been counted
  * is null.
  *
- * @param coverage empty if the request's limit has applied, which responses say in a field
- * @param errorsOfAll the separate plan that counts the errors
- * @param missingErrors the number of errors that no sampled block has
+ * @param coverage the warnings that say which traces were read
  */
 record CountWarnings(
         FilteredTraces traces,
-        Optional<Coverage> coverage,
+        List<String> coverage,
         SelectedTraces selected,
         TraceCounts counts,
-        CountTable operations,
-        FilteredTraces errorsOfAll,
-        boolean mergesRareErrors,
-        int missingErrors) {
+        CountTable operations) {
 
     private static final String THRESHOLDS =
             "These traces were sampled before they were stored. Counts and shares are estimates for"
@@ -35,11 +28,7 @@ record CountWarnings(
 
     List<String> list() throws InterruptedException {
         List<String> warnings = new ArrayList<>(traces.session().unreadable());
-        if (coverage.isPresent()) {
-            describe(coverage.get()).ifPresent(warnings::add);
-        } else if (errorsOfAll != null) {
-            warnings.addAll(errorsOfAll.warnings());
-        }
+        warnings.addAll(coverage);
         if (selected != null && selected.splitWeight() > 1) {
             warnings.add(
                     "The query relates spans, and was tested on only %s of the traces that are stored"
@@ -47,12 +36,7 @@ record CountWarnings(
                             + " in several blocks. The figures are estimates, and rare errors may"
                             + " be missing. Choose a shorter time to see all.");
         }
-        if (missingErrors > 0) {
-            warnings.add(
-                    "No sampled block has %s, which the list leaves out. Choose a shorter time to see all."
-                            .formatted(ReportNumbers.count(missingErrors, "rare error")));
-        }
-        if (mergesRareErrors) {
+        if (traces.mergesRareErrors()) {
             warnings.add(
                     "There are thousands of different errors, so rare ones are counted together."
                             + " Counts that are marked may be too low, and a group of their size"
@@ -65,25 +49,10 @@ record CountWarnings(
         return warnings.stream().distinct().toList();
     }
 
-    private Optional<String> describe(Coverage read) {
-        if (!(read instanceof BlockSample sample)) {
-            return read.warning();
-        }
-        BlockSample largest =
-                errorsOfAll == null ? sample : errorsOfAll.readPlan().sample().orElse(sample);
-        return Optional.of(
-                largest.warning(
-                        traces.filter().isEverything()
-                                ? ", and from precomputed counts, which do not join split traces"
-                                : ""));
-    }
-
     private Optional<String> duplicates() throws InterruptedException {
         Optional<String> known =
                 traces.session().queries().duplicatesWarning(traces.filter().nanos());
-        boolean hasListing =
-                !traces.readPlan().samplesBlocks() && (!traces.isLimited() || counts != null);
-        if (known.isPresent() || !hasListing || traces.repeats() == 0) {
+        if (known.isPresent() || !traces.checksRepeats() || traces.repeats() == 0) {
             return known;
         }
         return Optional.of(

@@ -2,14 +2,19 @@ package io.tempo.querier.diagnosis.traces;
 
 import io.tempo.core.block.BlockIdentity;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.counts.CountKey;
+import io.tempo.core.counts.CountSpec;
 import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.split.SourceId;
+import io.tempo.querier.facts.CountTraces;
 import io.tempo.querier.facts.FactQuery;
 import io.tempo.querier.facts.FactResult;
 import io.tempo.querier.facts.JoinQuery;
 import io.tempo.querier.facts.JoinResult;
 import io.tempo.querier.facts.OrphanSpans;
+import io.tempo.querier.facts.TraceCounts;
 import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.facts.scan.SelectedTraces;
 import io.tempo.querier.frontend.FactJobs;
 import io.tempo.querier.frontend.split.SharedJoins;
 import io.tempo.querier.job.SourceSlice;
@@ -66,6 +71,11 @@ public final class FactReader {
                 plan.window(), plan.join(), plan.sources().stream().map(SourceSlice::id).toList());
     }
 
+    /** Returns the row groups in and near a window. */
+    public List<SourceSlice> rowGroupsNear(ReadWindow window) {
+        return plan.rowGroups(window, true);
+    }
+
     /** Runs a query on all row groups in its time range, and passes on the result of each job. */
     public void ask(
             FactQuery query, boolean withNeighbours, BiConsumer<SourceSlice, FactResult> results)
@@ -96,6 +106,17 @@ public final class FactReader {
         session.facts().ask(exact, again, results);
     }
 
+    /** Counts the selected traces that lie in one block, which needs no join. */
+    double countUnsplit(SelectedTraces selected, CountSpec spec) throws InterruptedException {
+        CountSpec ofTraces = spec.of(CountKey.Kind.TRACE);
+        TraceCounts whole = new TraceCounts(ofTraces, session.countBudget());
+        ask(
+                new CountTraces(selected, ofTraces, List.of(), false, false),
+                false,
+                (_, result) -> whole.add(result));
+        return whole.strata().traces();
+    }
+
     /** Returns whether queriers join the split traces, so that {@link #joined} has only a few. */
     boolean isJoinedInQueriers() {
         return plan.join() instanceof JoinGroups;
@@ -115,7 +136,7 @@ public final class FactReader {
         if (!(plan.join() instanceof JoinGroups groups)) {
             return;
         }
-        List<List<SourceSlice>> rowGroups = groups.divide(plan.rowGroups(window, true));
+        List<List<SourceSlice>> rowGroups = groups.divide(rowGroupsNear(window));
         List<FactJobs.Join<R>> joins = new ArrayList<>();
         for (int group = 0; group < groups.count(); group++) {
             List<SourceSlice> own = rowGroups.get(group);

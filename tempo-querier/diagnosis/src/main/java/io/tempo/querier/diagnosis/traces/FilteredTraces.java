@@ -1,12 +1,9 @@
 package io.tempo.querier.diagnosis.traces;
 
-import com.google.common.collect.Sets;
-
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
-import io.tempo.core.counts.Expansion;
 import io.tempo.core.index.facts.HashIndex;
 import io.tempo.core.index.facts.SeriesList;
 import io.tempo.core.search.TraceMatch;
@@ -16,28 +13,21 @@ import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.facts.CallCounts;
 import io.tempo.querier.facts.CountRoutes;
 import io.tempo.querier.facts.CountSpans;
-import io.tempo.querier.facts.CountTraces;
 import io.tempo.querier.facts.ErrorCounts;
 import io.tempo.querier.facts.ListMatchingTraces;
 import io.tempo.querier.facts.StratumSizes;
-import io.tempo.querier.facts.SumStoredCounts;
 import io.tempo.querier.facts.TraceCounts;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
-import io.tempo.querier.plan.BlockSample;
-import io.tempo.querier.plan.Coverage;
 import io.tempo.querier.plan.FactPlan;
 import io.tempo.querier.plan.FactRequest;
-import io.tempo.querier.plan.JoinStrategy;
 import io.tempo.querier.plan.ReadBudget;
 import io.tempo.querier.plan.ReadPlanner;
 import io.tempo.querier.plan.SampleLimit;
 
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
@@ -47,9 +37,10 @@ import java.util.stream.LongStream;
  * spans, by {@link TraceCountMerger} and {@link SpanCounts}. The {@link FactPlan} says by which
  * factor each block's counts are scaled up, and {@link #marked} says which counts are estimates.
  *
- * <p>If the request {@linkplain DiagnosisSession#limitTo limits its traces}, a share of them is
- * read, and all {@linkplain #withAllErrors traces with errors} in a second plan. The counts of this
- * class then combine both, so only their part without errors is estimated.
+ * <p>This class reads every block of the range: all its traces, or a share of them if they are too
+ * many. Its subclasses sample in other ways, and combine their counts so that a report need not
+ * know how: {@link SampledBlockTraces} in a long range, and {@link LimitedTraces} if the request
+ * {@linkplain DiagnosisSession#limitTo limits its traces}.
  *
  * <p>Counts are computed lazily: the first call that needs one runs jobs, and blocks until they
  * end. The counts of traces, requests and errors may be asked for in any order. Call {@link
@@ -57,7 +48,7 @@ import java.util.stream.LongStream;
  * memory budget. If it runs short, later counts merge more of their rare errors or calls into one
  * entry, and the affected figures are marked as estimates. Not thread-safe.
  */
-public final class FilteredTraces {
+public sealed class FilteredTraces permits LimitedTraces, SampledBlockTraces {
     private final DiagnosisSession session;
     private final DiagnosisFilter filter;
     private final FactReader reader;
@@ -68,27 +59,29 @@ public final class FilteredTraces {
     /** Tells which traces pass the filter; null until the filter has been tested. */
     private SelectedTraces selectedTraces;
 
-    /** The plan that reads all traces, if the request's limit has lowered its share; else null. */
-    private FactPlan complete;
-
     private boolean withErrorDetails = true;
     private TraceCounts counts;
-    private FilteredTraces errorsOfAll;
-    private Set<CountKey> missingErrors = Set.of();
+
+    /** The traces whose counts have the errors; null until {@link #ofErrors} is called. */
+    private FilteredTraces ofErrors;
+
     private CountTable operations;
     private long errorBytes;
 
-    private FilteredTraces(
-            DiagnosisSession session,
-            DiagnosisFilter filter,
-            FactReader reader,
-            CountSpec spec,
-            SelectedTraces selectedTraces) {
+    FilteredTraces(
+            DiagnosisSession session, DiagnosisFilter filter, FactReader reader, CountSpec spec) {
         this.session = session;
         this.filter = filter;
         this.reader = reader;
         this.spec = spec;
-        this.selectedTraces = selectedTraces;
+    }
+
+    /** Returns the traces that a reader's plan covers, without the request's limit. */
+    private static FilteredTraces of(
+            DiagnosisSession session, DiagnosisFilter filter, FactReader reader, CountSpec spec) {
+        return reader.plan().samplesBlocks()
+                ? new SampledBlockTraces(session, filter, reader, spec)
+                : new FilteredTraces(session, filter, reader, spec);
     }
 
     /**
@@ -123,6 +116,17 @@ public final class FilteredTraces {
         return of(session, filter, ReadBudget.SAMPLE, spec, false);
     }
 
+    /** Returns the traces of a filter, of which the {@link #calls} will be counted. */
+    public static FilteredTraces forCalls(
+            DiagnosisSession session, DiagnosisFilter filter, long stepSeconds)
+            throws InterruptedException {
+        if (!filter.isEverything()) {
+            // No precomputed count could tell which rare calls of a filter a sample has missed.
+            session.limitTo(Long.MAX_VALUE);
+        }
+        return of(session, filter, stepSeconds);
+    }
+
     private static FilteredTraces of(
             DiagnosisSession session,
             DiagnosisFilter filter,
@@ -132,54 +136,22 @@ public final class FilteredTraces {
             throws InterruptedException {
         FactRequest request = filter.request(limit);
         FactPlan complete = session.decide((planner, all) -> planner.facts(all, request));
-        long most = session.maxTraces();
-        FactPlan ofAll = session.decide((planner, _) -> planner.within(most, complete, 1));
-        boolean dependsOnFilter =
-                needsSuccesses && !filter.isEverything() && !ofAll.equals(complete);
-        if (dependsOnFilter && joinFits(session, complete)) {
-            // A sample would save nothing: the filter is tested in every row group with an error.
-            return new FilteredTraces(
-                    session, filter, session.read((_, _) -> complete), spec, null);
-        }
-        double selected = dependsOnFilter ? selectedShare(session, filter, ofAll) : 1;
-        FactPlan limited = session.decide((planner, _) -> planner.within(most, complete, selected));
-        boolean isUnfair =
-                needsSuccesses && !limited.equals(complete) && !RandomIds.areIn(limited, session);
-        FactReader reader = session.read((_, _) -> isUnfair ? complete : limited);
+        FactPlan plan = LimitedTraces.plan(session, filter, complete, needsSuccesses);
+        FactReader reader = session.read((_, _) -> plan);
         reader.plan().sample().ifPresent(sample -> session.keep(sample.memoryBytes()));
-        FilteredTraces traces = new FilteredTraces(session, filter, reader, spec, null);
-        traces.complete = reader.plan().window().equals(complete.window()) ? null : complete;
-        return traces;
+        return plan.window().equals(complete.window())
+                ? of(session, filter, reader, spec)
+                : new LimitedTraces(session, filter, reader, spec, complete);
     }
 
-    /** Returns whether all split traces of a plan can be joined within the memory. */
-    private static boolean joinFits(DiagnosisSession session, FactPlan plan)
-            throws InterruptedException {
-        return session.releasing(() -> session.readerOf(plan).listing().window().share() == 1);
-    }
-
-    /** Estimates from a sample, without a join, which fraction of all traces passes a filter. */
-    private static double selectedShare(
-            DiagnosisSession session, DiagnosisFilter filter, FactPlan sample)
-            throws InterruptedException {
-        SelectedTraces selected =
-                new SelectedTraces(
-                        sample.window(), filter.query(), KeyBloomFilter.NONE, new HashIndex(0), 1);
-        CountSpec spec = filter.countSpec(filter.seconds());
-        FactReader reader = new FactReader(session, sample);
-        double matches =
-                new FilteredTraces(session, filter, reader, spec, selected).unsplitTraces();
-        return Math.min(1, matches / Math.max(1, session.tracesIn(filter)));
-    }
-
-    /** Returns whether the request's limit leaves only a share of the traces without errors. */
-    boolean isLimited() {
-        return complete != null;
+    /** Returns traces that are read as these are, for another filter of the same time range. */
+    FilteredTraces withFilter(DiagnosisFilter other) {
+        return of(session, other, reader, spec);
     }
 
     /** Returns the traces that a request without a limit would read. */
     public FilteredTraces unlimited() throws InterruptedException {
-        return isLimited() ? readBy((_, _) -> complete, spec) : this;
+        return this;
     }
 
     /**
@@ -187,18 +159,13 @@ public final class FilteredTraces {
      * They may lack any of the others.
      */
     FilteredTraces withAllErrors() throws InterruptedException {
-        if (isLimited() && errorsOfAll == null) {
-            FilteredTraces failing = readBy((planner, _) -> planner.failures(complete), spec);
-            // In an outage they may be too many for the frontend, and are most of the work anyway.
-            errorsOfAll = failing.reader.listing().window().share() == 1 ? failing : unlimited();
-        }
-        return isLimited() ? errorsOfAll : this;
+        return this;
     }
 
-    private FilteredTraces readBy(DiagnosisSession.Decision<FactPlan> plan, CountSpec counted)
+    /** Returns the traces of the same filter that another plan reads. */
+    final FilteredTraces readBy(DiagnosisSession.Decision<FactPlan> plan, CountSpec counted)
             throws InterruptedException {
-        FilteredTraces traces =
-                new FilteredTraces(session, filter, session.read(plan), counted, null);
+        FilteredTraces traces = of(session, filter, session.read(plan), counted);
         traces.withErrorDetails = withErrorDetails;
         return traces;
     }
@@ -210,8 +177,7 @@ public final class FilteredTraces {
     public static FilteredTraces sketchOf(DiagnosisSession session, DiagnosisFilter time)
             throws InterruptedException {
         FactReader reader = session.read((planner, all) -> planner.sketch(all, time.window()));
-        return new FilteredTraces(
-                session, time.everything(), reader, time.countSpec(time.seconds()), null);
+        return of(session, time.everything(), reader, time.countSpec(time.seconds()));
     }
 
     /**
@@ -221,26 +187,15 @@ public final class FilteredTraces {
      */
     public FilteredTraces during(long start, long end, Kind... kinds) throws InterruptedException {
         DiagnosisFilter part = filter.during(start, end);
-        if (start < filter.startSeconds()
-                || end > filter.endSeconds()
-                || readPlan().samplesBlocks()
-                || isLimited()) {
-            return of(
-                    session,
-                    part,
-                    readPlan().sample().map(BlockSample::limit).orElse(ReadBudget.SAMPLE),
-                    part.seconds(),
-                    kinds);
+        if (start < filter.startSeconds() || end > filter.endSeconds()) {
+            return of(session, part, part.seconds(), kinds);
         }
         // Jobs would otherwise read this whole range again, as the surroundings of the part.
         ReadWindow window = selectedTraces().window().during(start, end);
         long reach = ReadPlanner.marginOf(session.facts().sources(), window);
-        return new FilteredTraces(
-                session,
-                part,
-                reader,
-                part.countSpec(part.seconds(), kinds),
-                selectedTraces().in(window.reachingAtMost(reach)));
+        FilteredTraces traces = of(session, part, reader, part.countSpec(part.seconds(), kinds));
+        traces.selectedTraces = selectedTraces().in(window.reachingAtMost(reach));
+        return traces;
     }
 
     /**
@@ -254,33 +209,22 @@ public final class FilteredTraces {
             return Optional.empty();
         }
         FilteredTraces page = of(session, time.everything(), time.seconds());
-        if (page.readPlan().samplesBlocks() || !page.reader.sharesJoin()) {
-            return Optional.empty();
-        }
-
-        return page.isExact() ? Optional.of(page) : Optional.empty();
+        return page.reader.sharesJoin() && page.isExact() ? Optional.of(page) : Optional.empty();
     }
 
     /** Returns traces of the same filter in which to search for examples of a time range. */
     public FilteredTraces forExamples(DiagnosisFilter time) throws InterruptedException {
-        return readPlan().samplesBlocks()
-                ? of(session, time, ReadBudget.SMALL_SAMPLE, time.seconds())
-                : this;
+        return this;
     }
 
     /** Returns the given hints of a metrics query, plus those it needs to complete these counts. */
     public String metricsHints(String hints) {
-        return isLimited() ? hints + ", extrapolate=true" : hints;
+        return hints;
     }
 
     /** Returns the traces of the same time range without the filter. */
     public FilteredTraces everything() {
-        if (filter.isEverything()) {
-            return this;
-        }
-        FilteredTraces all = new FilteredTraces(session, filter.everything(), reader, spec, null);
-        all.complete = complete;
-        return all;
+        return filter.isEverything() ? this : withFilter(filter.everything());
     }
 
     /**
@@ -288,10 +232,14 @@ public final class FilteredTraces {
      * which is faster.
      */
     public FilteredTraces withoutErrorDetails() {
-        FilteredTraces plain = new FilteredTraces(session, filter, reader, spec, selectedTraces);
-        plain.complete = complete;
+        FilteredTraces plain = withFilter(filter);
+        plain.selectedTraces = selectedTraces;
         plain.withErrorDetails = false;
         return plain;
+    }
+
+    final boolean hasErrorDetails() {
+        return withErrorDetails;
     }
 
     /** Returns a sampler that can pick any of the traces with errors. */
@@ -307,13 +255,6 @@ public final class FilteredTraces {
     /** Returns what was planned to be read. */
     public FactPlan readPlan() {
         return reader.plan();
-    }
-
-    /** Returns how much is read, which is less than was planned if the join exceeds the memory. */
-    private Coverage coverage() throws InterruptedException {
-        return readPlan().samplesBlocks()
-                ? readPlan().coverage()
-                : readPlan().withShare(selectedTraces().window().share()).coverage();
     }
 
     /** Returns the session that runs the queries on these traces. */
@@ -344,11 +285,9 @@ public final class FilteredTraces {
         return selectedTraces;
     }
 
-    private SelectedTraces undecided() throws InterruptedException {
+    /** Returns the traces before the filter is tested on the split ones. */
+    SelectedTraces undecided() throws InterruptedException {
         OrphanListing listing = reader.listing();
-        if (isLimited()) {
-            session.noteSample(listing.window().share());
-        }
         return new SelectedTraces(
                 listing.window().during(filter.startSeconds(), filter.endSeconds()),
                 filter.isEverything() ? "" : filter.query(),
@@ -369,14 +308,11 @@ public final class FilteredTraces {
     }
 
     /** Returns whether there is no filter, and only a share of each block's traces is read. */
-    private boolean readsShareOfAllTraces() throws InterruptedException {
-        return filter.isEverything()
-                && !readPlan().samplesBlocks()
-                && !readPlan().window().onlyErrors()
-                && !isExact();
+    boolean readsShareOfAllTraces() throws InterruptedException {
+        return filter.isEverything() && !readPlan().window().onlyErrors() && !isExact();
     }
 
-    private TraceCounts counts() throws InterruptedException {
+    final TraceCounts counts() throws InterruptedException {
         if (counts != null) {
             return counts;
         }
@@ -401,7 +337,7 @@ public final class FilteredTraces {
 
     /** Returns whether all traces of the range were read, and the filter was tested on each. */
     public boolean isExact() throws InterruptedException {
-        return !isLimited() && !readPlan().samplesBlocks() && readPlan().isExact(selectedTraces());
+        return readPlan().isExact(selectedTraces());
     }
 
     /** Returns the counts that pages show, each of which says whether it is an estimate. */
@@ -415,8 +351,7 @@ public final class FilteredTraces {
 
     /** Returns the counts of traces and requests. */
     public CountTable countTable() throws InterruptedException {
-        CountTable own = counts().countTable();
-        return isLimited() ? own.withErrorsOf(withAllErrors().countTable()) : own;
+        return counts().countTable();
     }
 
     /**
@@ -424,8 +359,7 @@ public final class FilteredTraces {
      * rates are computed.
      */
     public StratumSizes strata() throws InterruptedException {
-        StratumSizes own = counts().strata();
-        return isLimited() ? own.withErrorsOf(withAllErrors().strata()) : own;
+        return counts().strata();
     }
 
     /**
@@ -445,64 +379,33 @@ public final class FilteredTraces {
         return ofErrors().counts().errors();
     }
 
-    /**
-     * Returns the traces whose counts have the errors. If there is no filter and these traces are a
-     * sample, errors get a plan of their own, which covers more.
-     */
-    FilteredTraces ofErrors() throws InterruptedException {
-        if (isLimited()) {
-            return withAllErrors().ofErrors();
+    /** Returns the traces whose counts have the errors, and counts them if that is still to do. */
+    final FilteredTraces ofErrors() throws InterruptedException {
+        if (ofErrors == null) {
+            ofErrors = countErrors();
         }
-        if (errorsOfAll != null) {
-            return errorsOfAll;
-        }
-        if (readsShareOfAllTraces()) {
-            errorsOfAll = withPlanForErrors();
-            errorsOfAll.errorBytes = errorBytes();
-            errorsOfAll.counts().errors().correctBy(counts().errors());
-        } else if (readPlan().samplesBlocks() && filter.isEverything()) {
-            // Without details, errors are only compared with the sampled traces.
-            errorsOfAll = withErrorDetails ? withPlanForErrors() : this;
-            missingErrors = errorsOfAll.calibrateErrors();
-        } else {
+        return ofErrors;
+    }
+
+    /** If there is no filter and only a share is read, errors get a plan that covers them all. */
+    FilteredTraces countErrors() throws InterruptedException {
+        if (!readsShareOfAllTraces()) {
             counts();
             return this;
         }
-        return errorsOfAll;
+        FilteredTraces all = withPlanForErrors();
+        all.errorBytes = errorBytes();
+        all.counts().errors().correctBy(counts().errors());
+        return all;
     }
 
-    private FilteredTraces withPlanForErrors() throws InterruptedException {
+    final FilteredTraces withPlanForErrors() throws InterruptedException {
         return readBy((planner, _) -> planner.errors(readPlan()), spec.of(Kind.ERROR));
-    }
-
-    /**
-     * Scales the errors of a sample of blocks to the precomputed counts of all blocks, and returns
-     * the errors that no sampled block has.
-     */
-    private Set<CountKey> calibrateErrors() throws InterruptedException {
-        Optional<BlockSample> sample = readPlan().sample();
-        if (sample.isEmpty()) {
-            return Set.of();
-        }
-        CountSpec ofErrors = spec.of(Kind.ERROR);
-        CountTable inSample = new CountTable(ofErrors);
-        session.facts()
-                .ask(
-                        new SumStoredCounts(ofErrors),
-                        sample.get().counted(),
-                        (source, answer) ->
-                                inSample.add(
-                                        answer.countTable(),
-                                        new Expansion(readPlan().weightOf(source.id()), Map.of())));
-        CountTable inAll = sums(ofErrors);
-        counts().errors().calibrate(inSample, inAll);
-        return Set.copyOf(Sets.difference(inAll.tallies().keySet(), inSample.tallies().keySet()));
     }
 
     /** Returns whether the range has one of some errors that no sampled block has. */
     public boolean missesAny(Predicate<CountKey> errors) throws InterruptedException {
-        ofErrors();
-        return missingErrors.stream().anyMatch(errors);
+        return false;
     }
 
     /**
@@ -510,9 +413,7 @@ public final class FilteredTraces {
      * DiagnosisSession#sums}.
      */
     public CountTable sums(CountSpec of) throws InterruptedException {
-        return readPlan().samplesBlocks()
-                ? session.storedSums().summedCounts(of)
-                : session.sums(of);
+        return session.sums(of);
     }
 
     /**
@@ -538,12 +439,7 @@ public final class FilteredTraces {
 
     /** Counts the traces that lie in one block, which is a lower bound that needs no join. */
     public double unsplitTraces() throws InterruptedException {
-        TraceCounts whole = new TraceCounts(spec.of(Kind.TRACE), session.countBudget());
-        reader.ask(
-                new CountTraces(selectedTraces(), spec.of(Kind.TRACE), List.of(), false, false),
-                false,
-                (_, answer) -> whole.add(answer));
-        return whole.strata().traces();
+        return reader.countUnsplit(selectedTraces(), spec);
     }
 
     /**
@@ -571,31 +467,8 @@ public final class FilteredTraces {
         return routes;
     }
 
-    /**
-     * Counts the calls between the services in these traces, and the requests to each service.
-     * Beyond the request's limit, {@link StoredCalls} estimates the successful calls between
-     * blocks.
-     */
+    /** Counts the calls between the services in these traces, and the requests to each service. */
     public CallCounts calls() throws InterruptedException {
-        if (isLimited()) {
-            session.noteSample(readPlan().window().share());
-            if (!filter.isEverything()) {
-                return unlimited().calls();
-            }
-            if (!withAllErrors().readPlan().window().skipsSuccesses()) {
-                return withAllErrors().calls();
-            }
-            FactPlan sample =
-                    new FactPlan(
-                            readPlan().window(),
-                            readPlan().sources(),
-                            readPlan().coverage(),
-                            JoinStrategy.Simple.IN_FRONTEND);
-            return new StoredCalls(withAllErrors())
-                    .count(
-                            new FilteredTraces(
-                                    session, filter, session.readerOf(sample), spec, null));
-        }
         CallCounts calls =
                 countSpans(operations == null && !filter.isEverything(), true, KeyBloomFilter.NONE);
         // Split traces with Zipkin's shared span ids, sidecars or Jaeger's weight need all spans.
@@ -622,10 +495,7 @@ public final class FilteredTraces {
                                 withSharedIds,
                                 CountSpans.Shortcut.NONE));
         if (withOperations) {
-            operations =
-                    isLimited()
-                            ? spans.operations().withErrorsOf(withAllErrors().operations())
-                            : spans.operations();
+            operations = spans.operations();
         }
         return spans.calls();
     }
@@ -643,33 +513,42 @@ public final class FilteredTraces {
                         .toList();
     }
 
-    /** Returns whether the range has so few traces that an ordinary search is cheap enough. */
-    public boolean isSmall() {
-        return readPlan().isSmall();
+    /**
+     * Runs a part of the request that scans the spans of these traces, if they are so few that this
+     * is cheap.
+     */
+    public <T> Optional<T> scanIfCheap(DiagnosisSession.Part<T> scan) throws InterruptedException {
+        return readPlan().isSmall() ? Optional.of(scan.run()) : Optional.empty();
     }
 
     /**
      * Returns the warnings for the user: which data could not be read so far, and why figures are
      * estimates.
      */
-    public List<String> warnings() throws InterruptedException {
+    public final List<String> warnings() throws InterruptedException {
         // This comes first, because it may have to count the traces.
-        Optional<Coverage> coverage = isLimited() ? Optional.empty() : Optional.of(coverage());
-        return new CountWarnings(
-                        this,
-                        coverage,
-                        selectedTraces,
-                        counts,
-                        operations,
-                        errorsOfAll,
-                        withErrorDetails && !isLimited() && mergesRareErrors(),
-                        withErrorDetails ? missingErrors.size() : 0)
-                .list();
+        List<String> coverage = coverageWarnings();
+        return new CountWarnings(this, coverage, selectedTraces, counts, operations).list();
     }
 
-    private boolean mergesRareErrors() {
-        TraceCounts withErrors =
-                counts != null || errorsOfAll == null ? counts : errorsOfAll.counts;
-        return withErrors != null && withErrors.errors().isCut();
+    /** Says how much is read, which is less than was planned if the join exceeds the memory. */
+    List<String> coverageWarnings() throws InterruptedException {
+        FactPlan read = readPlan().withShare(selectedTraces().window().share());
+        return read.coverage().warning().stream().toList();
+    }
+
+    /** Returns whether the errors that were counted with their details exceeded the memory. */
+    boolean mergesRareErrors() {
+        TraceCounts withErrors = counts != null || ofErrors == null ? counts : ofErrors.counts;
+        return withErrorDetails && withErrors != null && withErrors.errors().isCut();
+    }
+
+    /** Returns whether a warning may tell of the {@link #repeats}, which may run jobs. */
+    boolean checksRepeats() {
+        return true;
+    }
+
+    final boolean isCounted() {
+        return counts != null;
     }
 }

@@ -12,6 +12,7 @@ import io.tempo.querier.facts.ErrorTally;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.function.Predicate;
 
 /**
@@ -116,9 +117,21 @@ public final class MarkedCounts {
      * it.
      */
     public boolean areOnlyErrorsExact(Count errors) throws InterruptedException {
-        return filteredTraces.isLimited()
+        return filteredTraces instanceof LimitedTraces
                 && !errors.isEstimate()
                 && isCertain(filteredTraces.withAllErrors());
+    }
+
+    /** Returns the number of stored traces; empty if it would be an estimate. */
+    public OptionalLong exactTraces() throws InterruptedException {
+        return filteredTraces.isExact()
+                ? OptionalLong.of(Math.round(filteredTraces.strata().traces()))
+                : OptionalLong.empty();
+    }
+
+    /** Returns whether a sum of calls may come from a few sampled ones that were scaled up. */
+    public boolean mayBeScaledUp(Count calls) throws InterruptedException {
+        return calls.isEstimate() && !filteredTraces.isExact();
     }
 
     /** Returns whether a rare error or call may have occurred although the counts lack it. */
@@ -135,7 +148,7 @@ public final class MarkedCounts {
      * Returns whether the calls of a part of the range can be counted to see that some are absent.
      */
     public boolean canShowAbsence() throws InterruptedException {
-        return filteredTraces.isLimited() || filteredTraces.isExact();
+        return filteredTraces instanceof LimitedTraces || filteredTraces.isExact();
     }
 
     /** Returns whether all traces were read, and no duplicate spans were detected. */

@@ -101,9 +101,10 @@ final class OrphanListing implements Cacheable {
     private static OrphanListing ofFailures(
             DiagnosisSession session, FactReader reader, long fitting) throws InterruptedException {
         ReadWindow window = reader.plan().window();
-        DiagnosisFilter around = DiagnosisFilter.around(window);
         ReadWindow errors =
-                new ReadWindow(around.startSeconds(), around.endSeconds(), 0, 1, true, false);
+                DiagnosisFilter.around(window)
+                        .window()
+                        .ofAll(ReadWindow.Content.FRAGMENTS_WITH_ERRORS);
         long most =
                 fitting
                         * ReadBudget.BYTES_PER_ORPHAN

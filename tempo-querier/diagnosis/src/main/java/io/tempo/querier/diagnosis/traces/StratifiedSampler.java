@@ -77,8 +77,10 @@ public final class StratifiedSampler {
                 filteredTraces,
                 filteredTraces.strata(),
                 favoured,
-                stratum -> !filteredTraces.isLimited() || !StratumSizes.hasErrors(stratum));
-        if (filteredTraces.isLimited()) {
+                stratum ->
+                        !(filteredTraces instanceof LimitedTraces)
+                                || !StratumSizes.hasErrors(stratum));
+        if (filteredTraces instanceof LimitedTraces) {
             ofErrors =
                     new StratifiedSampler(
                             filteredTraces.withAllErrors(),

@@ -12,44 +12,43 @@ import java.util.function.IntPredicate;
  * @param marginSeconds how far before and after the range to look for further spans of its traces
  * @param share the share of each block's traces to read; less than 1 if the range is too large to
  *     read completely
- * @param onlyErrors whether to read only the fragments of traces that contain errors
- * @param skipsSuccesses whether a job may skip a fragment without errors, unless the query lists
- *     its trace as split. The result must not depend on that, since release 0.10 skips nothing
  */
 public record ReadWindow(
-        long startSecond,
-        long endSecond,
-        long marginSeconds,
-        double share,
-        boolean onlyErrors,
-        boolean skipsSuccesses) {
+        long startSecond, long endSecond, long marginSeconds, double share, Content content) {
+    /** Which fragments of traces a job reads. */
+    public enum Content {
+        ALL,
+        /**
+         * A job may skip a fragment without errors, unless the query lists its trace as split. The
+         * result must not depend on that, since release 0.10 skips nothing.
+         */
+        TRACES_WITH_ERRORS,
+        /** Only the fragments that contain errors. */
+        FRAGMENTS_WITH_ERRORS
+    }
+
     /** All traces of any time. */
     public static final ReadWindow ALL_TIMES = of(0, CountSpec.MAX_SECOND);
 
     /** Returns all traces of a time range, without their spans in blocks outside of it. */
     public static ReadWindow of(long startSecond, long endSecond) {
-        return new ReadWindow(startSecond, endSecond, 0, 1, false, false);
+        return new ReadWindow(startSecond, endSecond, 0, 1, Content.ALL);
     }
 
     /** Returns a copy for a shorter time range, which must lie within this one. */
     public ReadWindow during(long start, long end) {
-        return new ReadWindow(start, end, marginSeconds, share, onlyErrors, skipsSuccesses);
+        return new ReadWindow(start, end, marginSeconds, share, content);
     }
 
     /** Returns a copy without a time range, so that cached results serve every range. */
     public ReadWindow ofAllTimes() {
-        return new ReadWindow(0, CountSpec.MAX_SECOND, 0, share, onlyErrors, skipsSuccesses);
+        return new ReadWindow(0, CountSpec.MAX_SECOND, 0, share, content);
     }
 
     /** Returns a copy that looks at most this many seconds beyond its time range. */
     public ReadWindow reachingAtMost(long seconds) {
         return new ReadWindow(
-                startSecond,
-                endSecond,
-                Math.min(marginSeconds, seconds),
-                share,
-                onlyErrors,
-                skipsSuccesses);
+                startSecond, endSecond, Math.min(marginSeconds, seconds), share, content);
     }
 
     /**
@@ -63,12 +62,26 @@ public record ReadWindow(
 
     /** Returns a copy that reads another share of the traces. */
     public ReadWindow withShare(double other) {
-        return new ReadWindow(
-                startSecond, endSecond, marginSeconds, other, onlyErrors, skipsSuccesses);
+        return new ReadWindow(startSecond, endSecond, marginSeconds, other, content);
+    }
+
+    /** Returns a copy that reads all traces of the same time, with another content. */
+    public ReadWindow ofAll(Content other) {
+        return new ReadWindow(startSecond, endSecond, marginSeconds, 1, other);
+    }
+
+    /** Returns whether the content is {@link Content#FRAGMENTS_WITH_ERRORS}. */
+    public boolean onlyErrors() {
+        return content == Content.FRAGMENTS_WITH_ERRORS;
+    }
+
+    /** Returns whether the content is {@link Content#TRACES_WITH_ERRORS}. */
+    public boolean skipsSuccesses() {
+        return content == Content.TRACES_WITH_ERRORS;
     }
 
     public TraceFacts rowsOf(FactSource source) throws IOException {
-        return onlyErrors ? source.withErrors() : source.traces();
+        return onlyErrors() ? source.withErrors() : source.traces();
     }
 
     /**
@@ -81,7 +94,7 @@ public record ReadWindow(
         if (share >= 1) {
             return row -> isNear(facts, row);
         }
-        if (onlyErrors) {
+        if (onlyErrors()) {
             return row -> TraceFacts.randomShareOf(facts.hash(row)) < share && isNear(facts, row);
         }
         if (source.hasRandomIds()) {
