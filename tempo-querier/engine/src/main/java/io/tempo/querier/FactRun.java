@@ -126,15 +126,16 @@ final class FactRun {
         }
     }
 
-    /** Returns false if the query needs the block's span facts. */
+    /** Returns false if the job must read the block's span facts. */
     private boolean answerFromRollup(BlockReader block, BlockIndexReader index) {
         if (!(query instanceof CountSpans count)
-                || count.shortcut() != CountSpans.Shortcut.ROLLUPS) {
+                || (count.shortcut() != CountSpans.Shortcut.ROLLUPS
+                        && count.shortcut() != CountSpans.Shortcut.ONLY_ROLLUP)) {
             return false;
         }
         Optional<BlockCalls> calls = BlockCalls.read(block, index, count.spec(), context);
         if (calls.isEmpty()) {
-            return false;
+            return count.shortcut() == CountSpans.Shortcut.ONLY_ROLLUP;
         }
         calls.get().addTo(answer.calls());
         for (int g = 0; g < block.rowGroupCount(); g++) {

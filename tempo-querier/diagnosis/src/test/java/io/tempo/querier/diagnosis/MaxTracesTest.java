@@ -23,6 +23,10 @@ import io.tempo.querier.diagnosis.requests.RequestReport;
 import io.tempo.querier.diagnosis.requests.Requests;
 import io.tempo.querier.diagnosis.traces.AttributeSampler;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.facts.CountSpans;
+import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.Scope;
 import io.tempo.querier.plan.ReadBudget;
 
 import org.junit.jupiter.api.BeforeAll;
@@ -35,6 +39,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * A request that limits its traces estimates only what succeeded. Many traces lie in two blocks.
@@ -304,7 +310,7 @@ class MaxTracesTest {
                         tuple("service:audit", 0L),
                         tuple("service:mailer", 0L),
                         tuple("external:bank.example", 0L));
-        assertThat(map.edges().getFirst().calls()).isEqualTo(6_300);
+        assertThat(map.edges().getFirst().calls()).isEqualTo(6_316);
         assertThat(map.edges().stream().skip(2).map(Edge::calls)).containsExactly(2L, 1L, 1L, 1L);
         assertThat(map.edges()).allMatch(edge -> edge.estimated() && edge.unanswered() == 0);
         assertThat(map.nodes())
@@ -428,6 +434,95 @@ class MaxTracesTest {
                 .containsOnly("service:stock");
     }
 
+    /** Stores the spans named "far" in a block of their own. */
+    private static SpanSource splitAtFarSpans(SpanSource source) {
+        return source.inBlocks(
+                one -> one.getScopeSpans(0).getSpans(0).getName().equals("far") ? 1 : 0);
+    }
+
+    /** Has so many split calls of "stock" that the map joins only a sample of them. */
+    private static SpanSource withFrequentSplitCalls() {
+        return new SpanSource()
+                .withRandomIds(new Random(1))
+                .add(START, 4_000, server("web", 1, call("stock", far("stock"))));
+    }
+
+    private static Call far(String service) {
+        return server(service, 1).named("far");
+    }
+
+    private static Call slowCall(String caller, String address, Call... answer) {
+        return server(caller, 1, client(caller, 50, answer).with("server.address", address));
+    }
+
+    @Test
+    void splitCallsThroughAGatewayThatTheSampleLacksAreNotLeftOut() throws Exception {
+        SpanSource source =
+                withFrequentSplitCalls()
+                        .add(START, 90, slowCall("app", "gateway", server("stock", 1)))
+                        .add(START, 10, slowCall("app", "gateway", server("cart", 1)))
+                        .add(START, 1, slowCall("app", "gateway", far("stock")));
+
+        assertCountsAsWithoutLimit(splitAtFarSpans(source), ALL);
+    }
+
+    @Test
+    void splitCallsThatTheSampleLacksHaveTheLatencyOfTheirCallee() throws Exception {
+        SpanSource source =
+                withFrequentSplitCalls()
+                        .add(START, 10, slowCall("app", "stock", server("stock", 1)))
+                        .add(START, 3, slowCall("app", "stock", far("stock")));
+
+        assertCountsAsWithoutLimit(splitAtFarSpans(source), ALL);
+    }
+
+    @Test
+    void splitCallsToManyAddressesOfOneServiceAreAllAssignedToIt() throws Exception {
+        SpanSource source = new SpanSource().withRandomIds(new Random(1));
+        for (int pod = 0; pod < 300; pod++) {
+            source.add(START, 10, slowCall("web", "stock-" + word(pod), far("stock")));
+        }
+        source.add(START, 2, slowCall("web", "bank.example"));
+
+        assertCountsAsWithoutLimit(splitAtFarSpans(source), ALL);
+    }
+
+    /** Numbers in addresses would be masked. */
+    private static String word(int number) {
+        return "" + (char) ('g' + number / 20) + (char) ('g' + number % 20);
+    }
+
+    @Test
+    void aRareExternalServerBesideFrequentSplitCallsNeedsNoExactCount() throws Exception {
+        SpanSource source =
+                splitAtFarSpans(
+                        withFrequentSplitCalls().add(START, 2, slowCall("web", "bank.example")));
+        Set<ReadWindow> counted = ConcurrentHashMap.newKeySet();
+        source.onJob(
+                job -> {
+                    if (job instanceof Job.Facts facts
+                            && facts.task().query() instanceof CountSpans count
+                            && count.shortcut() == CountSpans.Shortcut.NONE) {
+                        counted.add(count.window());
+                    }
+                });
+
+        assertThat(map(source, SpanSource.PRESENT, ALL).edges())
+                .extracting(Edge::to, Edge::calls)
+                .containsExactly(
+                        tuple("service:stock", 4_000L), tuple("external:bank.example", 2L));
+        assertThat(counted).isNotEmpty().allMatch(window -> window.share() < 1);
+    }
+
+    @Test
+    void callsWithAnAddressAreNotRoundedAlthoughSomeAreSplit() throws Exception {
+        SpanSource source =
+                withFrequentSplitCalls()
+                        .add(START, 4_321, server("web", 1, call("stock", server("stock", 1))));
+
+        assertCountsAsWithoutLimit(splitAtFarSpans(source), ALL);
+    }
+
     private static void assertCountsAsWithoutLimit(SpanSource source, DiagnosisFilter range)
             throws Exception {
         assertThat(map(source, SpanSource.PRESENT, range))
@@ -459,6 +554,31 @@ class MaxTracesTest {
                 .filteredOn(Edge::stopped)
                 .extracting(Edge::to)
                 .containsExactly("external:db.example");
+    }
+
+    @Test
+    void aLargeBlockWithoutARollupIsScannedByRowGroup() throws Exception {
+        SpanSource source =
+                new SpanSource()
+                        .withRandomIds(new Random(1))
+                        .add(START, 6_000, order("gold", ""))
+                        .add(START, 30, order("gold", "sold out"))
+                        .inRowGroups();
+        Set<Scope.Source> scanned = ConcurrentHashMap.newKeySet();
+        source.onJob(
+                job -> {
+                    if (job instanceof Job.Facts facts
+                            && facts.task().query() instanceof CountSpans count
+                            && count.shortcut() == CountSpans.Shortcut.NONE) {
+                        scanned.add(facts.scope());
+                    }
+                });
+
+        map(source, SpanSource.PRESENT, ALL);
+
+        assertThat(scanned).hasSizeGreaterThan(1);
+        assertCountsAsWithoutLimit(source, ALL);
+        assertCountsAsWithoutLimit(source.inBlocks(_ -> 0), ALL);
     }
 
     @Test

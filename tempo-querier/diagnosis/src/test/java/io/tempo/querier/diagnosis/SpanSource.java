@@ -10,7 +10,10 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.opentelemetry.proto.trace.v1.Status;
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.block.BlockSpec;
+import io.tempo.core.block.BlockVersion;
 import io.tempo.core.memory.MemoryPool;
+import io.tempo.core.testing.TestBlocks;
 import io.tempo.querier.TestQueriers;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
 import io.tempo.querier.diagnosis.changes.Changes;
@@ -47,6 +50,7 @@ public final class SpanSource {
     private long ids;
     private Random randomIds;
     private IndexKit kit;
+    private boolean hasSmallRowGroups;
     private long answerBytes = 1 << 30;
     private Consumer<Job> jobListener;
     private ReadBudget limits = ReadBudget.DEFAULT;
@@ -196,6 +200,13 @@ public final class SpanSource {
         return this;
     }
 
+    /** Stores the spans in blocks of several row groups. */
+    SpanSource inRowGroups() {
+        hasSmallRowGroups = true;
+        kit = null;
+        return this;
+    }
+
     /** Gives random ids to the traces that are added from now on. */
     SpanSource withRandomIds(Random random) {
         randomIds = random;
@@ -249,9 +260,10 @@ public final class SpanSource {
                                     Collectors.groupingBy(
                                             one -> blockOf == null ? 0 : blockOf.applyAsLong(one)))
                             .values()) {
+                BlockSpec spec = kit.spec(BlockVersion.VPARQUET5);
                 kit.write(
-                        TraceColumns.of(
-                                TracesData.newBuilder().addAllResourceSpans(block).build()));
+                        TraceColumns.of(TracesData.newBuilder().addAllResourceSpans(block).build()),
+                        hasSmallRowGroups ? TestBlocks.withRowGroupBytes(spec, 100_000) : spec);
             }
             if (blockOf != null) {
                 kit.indexAll();

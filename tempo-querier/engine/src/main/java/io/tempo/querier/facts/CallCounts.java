@@ -164,6 +164,24 @@ public final class CallCounts {
     }
 
     /**
+     * Returns a copy with a multiple of the spans of each group, rounded to whole spans of the same
+     * weight. Groups that are left without spans are dropped. The copy shares memory with these
+     * counts, which must not be changed afterwards.
+     */
+    public CallCounts times(ToDoubleFunction<Group> factors) {
+        CallCounts copy = new CallCounts(maxBytes);
+        copy.coarseBuckets = coarseBuckets;
+        groups.forEach(
+                (group, durations) -> {
+                    Histogram scaled = durations.times(factors.applyAsDouble(group));
+                    if (scaled.total() > 0) {
+                        copy.groups.put(group, scaled);
+                    }
+                });
+        return copy;
+    }
+
+    /**
      * Returns the counts of a block's rollup.
      *
      * @throws IOException if its index is missing or damaged

@@ -46,7 +46,9 @@ public record CountSpans(
          */
         ROLLUPS,
         /** No counts are wanted, so a job may skip the traces that are not split. */
-        ONLY_BOUNDARY_SPANS
+        ONLY_BOUNDARY_SPANS,
+        /** As {@link #ROLLUPS}, but a block without a usable rollup may count nothing at all. */
+        ONLY_ROLLUP
     }
 
     /** Counts only the calls and requests with errors, in all traces of a row group. */
@@ -103,7 +105,10 @@ public record CountSpans(
                 spec.kinds().isEmpty()
                         ? null
                         : new SpanCounter(answer.countTable(spec), traces, weight);
-        CallCounts.Counter calls = withCalls ? answer.calls.counter(traces, weight) : null;
+        CallCounts.Counter calls =
+                withCalls && shortcut != Shortcut.ONLY_BOUNDARY_SPANS
+                        ? answer.calls.counter(traces, weight)
+                        : null;
         EnumSet<SpanFacts.Page> pages = EnumSet.of(SpanFacts.Page.COUNTS);
         if (withBoundarySpans) {
             pages.add(SpanFacts.Page.IDS);

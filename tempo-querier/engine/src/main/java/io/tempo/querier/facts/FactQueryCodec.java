@@ -249,6 +249,7 @@ public final class FactQueryCodec {
                 switch (message.getShortcut()) {
                     case ROLLUPS -> CountSpans.Shortcut.ROLLUPS;
                     case ONLY_BOUNDARY_SPANS -> CountSpans.Shortcut.ONLY_BOUNDARY_SPANS;
+                    case ONLY_ROLLUP -> CountSpans.Shortcut.ONLY_ROLLUP;
                     case NONE, UNRECOGNIZED -> CountSpans.Shortcut.NONE;
                 });
     }

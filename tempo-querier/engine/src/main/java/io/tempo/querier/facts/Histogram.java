@@ -84,6 +84,24 @@ public final class Histogram {
         }
     }
 
+    /** Returns a multiple, whose total is rounded once. It is this histogram if the factor is 1. */
+    Histogram times(double factor) {
+        if (factor == 1) {
+            return this;
+        }
+        Histogram scaled = new Histogram();
+        long[] seen = {0};
+        forEach(
+                (bucket, count) -> {
+                    seen[0] += count;
+                    long more = Math.round(factor * (double) seen[0]) - scaled.total;
+                    if (more > 0) {
+                        scaled.add(bucket, more);
+                    }
+                });
+        return scaled;
+    }
+
     /** Merges each {@code width} neighbouring buckets, if that saves memory. */
     void coarsen(int width) {
         if (counts == null && size * width <= FEW) {

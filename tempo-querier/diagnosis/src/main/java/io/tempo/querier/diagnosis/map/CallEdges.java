@@ -105,18 +105,16 @@ final class CallEdges {
                         || edges.get(ends).stream().anyMatch(CallGroup::isFolded)) {
                     continue;
                 }
-                boolean isScaled =
-                        source.filteredTraces()
-                                .marked()
-                                .mayBeScaledUp(sum(edges.get(ends), _ -> true));
-                if (isScaled && counted == null) {
+                long calls = count(edges.get(ends), _ -> true);
+                if (outage.misses(calls)
+                        && !outage.misses(source.filteredTraces().marked().atLeast(calls))) {
                     // One sampled call stands for many, and would make a rare edge look stopped.
-                    counted = byEnds(source.callsSince(traces.startSeconds()));
+                    if (counted == null) {
+                        counted = byEnds(source.callsSince(traces.startSeconds()));
+                    }
+                    calls = count(counted.getOrDefault(ends, List.of()), _ -> true);
                 }
-                if (outage.misses(
-                        count(
-                                (isScaled ? counted : edges).getOrDefault(ends, List.of()),
-                                _ -> true))) {
+                if (outage.misses(calls)) {
                     stopped.add(ends);
                 }
             }

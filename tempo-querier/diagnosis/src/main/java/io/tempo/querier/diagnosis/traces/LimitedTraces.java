@@ -168,11 +168,8 @@ final class LimitedTraces extends FilteredTraces {
                                             plan.coverage(),
                                             JoinStrategy.Simple.IN_FRONTEND));
             stored =
-                    Optional.of(
-                            new StoredCalls(withAllErrors())
-                                    .count(
-                                            new FilteredTraces(
-                                                    session(), filter(), sample, spec())));
+                    new StoredCalls(withAllErrors())
+                            .count(new FilteredTraces(session(), filter(), sample, spec()));
         }
         return stored.isPresent() ? stored.get() : unlimited().calls();
     }

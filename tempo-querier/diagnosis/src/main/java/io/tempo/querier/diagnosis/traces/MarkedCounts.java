@@ -129,9 +129,9 @@ public final class MarkedCounts {
                 : OptionalLong.empty();
     }
 
-    /** Returns whether a sum of calls may come from a few sampled ones that were scaled up. */
-    public boolean mayBeScaledUp(Count calls) throws InterruptedException {
-        return calls.isEstimate() && !filteredTraces.isExact();
+    /** Returns how many of some counted calls are certain, if all were scaled up from a sample. */
+    public long atLeast(long calls) {
+        return Math.round((double) calls * filteredTraces.readPlan().window().share());
     }
 
     /** Returns whether a rare error or call may have occurred although the counts lack it. */

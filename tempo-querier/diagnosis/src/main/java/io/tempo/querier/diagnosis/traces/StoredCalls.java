@@ -1,27 +1,27 @@
 package io.tempo.querier.diagnosis.traces;
 
-import io.tempo.core.calls.CallTarget;
 import io.tempo.core.counts.CountSpec;
-import io.tempo.core.model.SpanOutcome;
 import io.tempo.querier.facts.CallCounts;
-import io.tempo.querier.facts.CallCounts.Group;
 import io.tempo.querier.facts.CountSpans;
 import io.tempo.querier.facts.CountSpans.Shortcut;
+import io.tempo.querier.facts.FactResult;
 import io.tempo.querier.facts.join.FragmentJoin;
 import io.tempo.querier.facts.scan.KeyBloomFilter;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
+import io.tempo.querier.job.SourceSlice;
+import io.tempo.querier.plan.FactPlan;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Counts the calls of all traces without joining all split ones. Each source first counts its own
  * calls, a block mostly from its rollup. That leaves the <em>links</em>: the corrections for calls
  * whose two spans lie in different sources. Those of traces with errors and of rare operations are
- * exact. The others are estimated from a sample. Not thread-safe.
+ * exact. The others are {@linkplain SplitCallEstimate estimated} from a sample. Not thread-safe.
  */
 final class StoredCalls {
     private final DiagnosisSession session;
@@ -35,20 +35,9 @@ final class StoredCalls {
      *
      * @param known the links of the traces that {@code failing} joins; for a sample, also what each
      *     source has counted
-     * @param rest the links of the other traces
+     * @param rest the links of the other traces, which are not scaled up
      */
     private record Joined(CallCounts known, CallCounts rest) {}
-
-    /** What the span of a caller tells about a call, whether or not it is answered. */
-    private record CallerEnd(String caller, String address, String rpcService) {
-        static CallerEnd of(Group group) {
-            CallTarget target = CallTarget.parse(group.call().target());
-            return new CallerEnd(
-                    isAnswered(group) ? group.call().parentService() : group.service(),
-                    target.name(),
-                    target.rpcService());
-        }
-    }
 
     StoredCalls(FilteredTraces failing) {
         this.failing = failing;
@@ -56,31 +45,66 @@ final class StoredCalls {
         this.spec = failing.spec().of();
     }
 
-    /** Returns the calls and requests. The query-frontend must be the one to join the sample. */
-    CallCounts count(FilteredTraces sample) throws InterruptedException {
-        CallCounts calls = new CallCounts(session.countBudget());
+    /**
+     * Returns the calls and requests; empty if all split traces must be joined after all. The
+     * query-frontend must be the one to join the sample.
+     */
+    Optional<CallCounts> count(FilteredTraces sample) throws InterruptedException {
+        CallCounts stored = countInSources();
+        long kept = stored.memoryBytes();
+        session.keep(kept);
+        stored.add(join(failing, Shortcut.ONLY_BOUNDARY_SPANS, KeyBloomFilter.NONE).known, 1);
+        Joined joined = join(sample, Shortcut.NONE, KeyBloomFilter.NONE);
+        double scale = sample.selectedTraces().weightOfSplit();
+        Optional<CallCounts> calls =
+                new SplitCallEstimate(joined.known, joined.rest, scale).complete(stored);
+        session.keep(calls.map(CallCounts::memoryBytes).orElse(0L) - kept);
+        return calls;
+    }
+
+    /**
+     * A large block without a usable rollup is scanned in a second round, with a job for each row
+     * group. The planner's limit on the traces of a complete plan bounds that scan.
+     */
+    private CallCounts countInSources() throws InterruptedException {
         ReadWindow time = failing.filter().window();
-        KeyBloomFilter none = KeyBloomFilter.NONE;
+        FactPlan plan = session.plan((planner, all) -> planner.sums(all, time));
+        CallCounts calls = new CallCounts(session.countBudget());
+        Consumer<FactResult> add =
+                result -> {
+                    calls.add(result.calls(), 1);
+                    session.hold(calls.memoryBytes());
+                };
+        List<SourceSlice> rest = new ArrayList<>();
         session.facts()
                 .ask(
-                        new CountSpans(
-                                SelectedTraces.ofAll(time, none),
-                                spec,
-                                true,
-                                none,
-                                none,
-                                Shortcut.ROLLUPS),
-                        session.plan((planner, all) -> planner.sums(all, time)).sources(),
-                        (_, result) -> {
-                            calls.add(result.calls(), 1);
-                            session.hold(calls.memoryBytes());
+                        source ->
+                                callsIn(
+                                        time,
+                                        isLarge(source) ? Shortcut.ONLY_ROLLUP : Shortcut.ROLLUPS),
+                        plan.sources(),
+                        (source, result) -> {
+                            if (isLarge(source) && result.calls().groups().isEmpty()) {
+                                rest.add(source);
+                            }
+                            add.accept(result);
                         });
-        long kept = calls.memoryBytes();
-        session.keep(kept);
-        calls.add(join(failing, Shortcut.ONLY_BOUNDARY_SPANS, none).known, 1);
-        addEstimates(calls, join(sample, Shortcut.NONE, none));
-        session.keep(calls.memoryBytes() - kept);
+        session.facts()
+                .ask(
+                        callsIn(time, Shortcut.NONE),
+                        new FactPlan(time, rest, plan.coverage(), plan.join())
+                                .rowGroups(time, false),
+                        (_, result) -> add.accept(result));
         return calls;
+    }
+
+    private static boolean isLarge(SourceSlice source) {
+        return source.source().block().filter(meta -> meta.totalRecords() > 1).isPresent();
+    }
+
+    private CountSpans callsIn(ReadWindow time, Shortcut shortcut) {
+        KeyBloomFilter none = KeyBloomFilter.NONE;
+        return new CountSpans(SelectedTraces.ofAll(time, none), spec, true, none, none, shortcut);
     }
 
     private Joined join(FilteredTraces traces, Shortcut shortcut, KeyBloomFilter withSharedIds)
@@ -108,66 +132,11 @@ final class StoredCalls {
         FragmentJoin join = new FragmentJoin(boundarySpans);
         KeyBloomFilter exact = failing.selectedTraces().split();
         known.addLinks(join, spec, _ -> selected.weightOfSplit(), exact::mayHave);
-        rest.addLinks(join, spec, _ -> selected.weightOfSplit(), key -> !exact.mayHave(key));
+        rest.addLinks(join, spec, _ -> 1, key -> !exact.mayHave(key));
         session.hold(known.memoryBytes() + rest.memoryBytes());
         KeyBloomFilter incomplete = CallCounts.sharedIdTraces(known, rest);
         return withSharedIds.isEmpty() && !incomplete.isEmpty()
                 ? join(traces, shortcut, incomplete)
                 : new Joined(known, rest);
-    }
-
-    /**
-     * Adds the sample's links as a ratio estimate: if they answer nine in ten of the sample's
-     * unanswered calls to a target, they answer nine in ten of all. Scaling them by the sample's
-     * share would leave calls to a server that does not exist, or count some twice.
-     */
-    private static void addEstimates(CallCounts calls, Joined sample) {
-        Map<Group, Double> inAll = successes(calls);
-        Map<Group, Double> inSample = successes(sample.known);
-        Map<Group, Double> links = successes(sample.rest);
-        Map<Group, Double> factors = new HashMap<>();
-        Map<CallerEnd, Double> answered = new HashMap<>();
-        Map<CallerEnd, Double> missed = new HashMap<>();
-        links.forEach(
-                (group, count) -> {
-                    if (count < 0 && inSample.getOrDefault(group, 0.0) > 0) {
-                        double factor = inAll.getOrDefault(group, 0.0) / inSample.get(group);
-                        factors.put(group, factor);
-                        if (!group.isRequest()) {
-                            missed.merge(CallerEnd.of(group), count * (1 - factor), Double::sum);
-                        }
-                    } else if (count > 0 && isAnswered(group)) {
-                        answered.merge(CallerEnd.of(group), count, Double::sum);
-                    }
-                });
-        links.forEach(
-                (group, count) -> {
-                    if (count > 0 && isAnswered(group)) {
-                        CallerEnd end = CallerEnd.of(group);
-                        factors.put(group, 1 + missed.getOrDefault(end, 0.0) / answered.get(end));
-                    }
-                    factors.putIfAbsent(group, 1.0);
-                });
-        calls.add(sample.rest, group -> factors.getOrDefault(group.unweighted(), 0.0));
-    }
-
-    private static Map<Group, Double> successes(CallCounts counts) {
-        Map<Group, Double> sums = new HashMap<>();
-        counts.groups()
-                .forEach(
-                        (group, spans) -> {
-                            if (group.call().outcome() == SpanOutcome.OK) {
-                                sums.merge(
-                                        group.unweighted(),
-                                        group.weight() * (double) spans.total(),
-                                        Double::sum);
-                            }
-                        });
-        return sums;
-    }
-
-    private static boolean isAnswered(Group group) {
-        return !group.isRequest()
-                && CallTarget.parse(group.call().target()).kind() == CallTarget.Kind.SERVICE;
     }
 }

@@ -1,0 +1,197 @@
+package io.tempo.querier.diagnosis.traces;
+
+import io.tempo.core.calls.CallTarget;
+import io.tempo.core.model.SpanOutcome;
+import io.tempo.querier.facts.CallCounts;
+import io.tempo.querier.facts.CallCounts.Group;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Estimates who answers the successful calls whose two spans lie in different sources. The caller's
+ * source has counted such a call as unanswered, under its address. So the number of calls is known,
+ * and a sample only has to tell their callees: if it answers nine in ten of its unanswered calls to
+ * an address, nine in ten of all are answered. Only calls without an address, such as messages, are
+ * scaled up by the sample's share. Not thread-safe.
+ */
+final class SplitCallEstimate {
+    /** If an address has at most this many calls in the sample, similar ones may have none. */
+    private static final int FEW_CALLS = 2;
+
+    private final Map<Group, Double> inSample;
+    private final CallCounts links;
+    private final double scale;
+
+    /** What the span of a caller tells about a call, whether or not it is answered. */
+    private record CallerEnd(String caller, String address, String rpcService) {
+        static CallerEnd of(Group group) {
+            CallTarget target = CallTarget.parse(group.call().target());
+            return new CallerEnd(
+                    isAnswered(group) ? group.call().parentService() : group.service(),
+                    target.name(),
+                    target.rpcService());
+        }
+
+        boolean hasAddress() {
+            return !address.equals(CallCounts.OTHER_TARGETS)
+                    && !(address.isEmpty() && rpcService.isEmpty());
+        }
+    }
+
+    /**
+     * Creates an estimate from a joined sample.
+     *
+     * @param sample what the sources have counted in the sample, scaled up
+     * @param links the sample's {@linkplain CallCounts#addLinks links}, not scaled up
+     * @param scale how many traces each sampled one stands for
+     */
+    SplitCallEstimate(CallCounts sample, CallCounts links, double scale) {
+        this.inSample = successes(sample);
+        this.links = links;
+        this.scale = scale;
+    }
+
+    /**
+     * Returns the counts of all sources with the estimated links; empty if the sample is too small
+     * to tell services from external servers. It may change {@code stored}.
+     */
+    Optional<CallCounts> complete(CallCounts stored) {
+        if (links.groups().isEmpty()) {
+            return Optional.of(stored);
+        }
+        Set<String> doubtful = callersWithBarelySampledAddresses(answered(successes(stored)));
+        addLinks(stored);
+        Map<Group, Double> all = successes(stored);
+        Map<CallerEnd, Double> answered = answered(all);
+        Set<Group> assigned = new HashSet<>();
+        Map<CallerEnd, Double> gains = new HashMap<>();
+        for (Map.Entry<Group, Double> calls : all.entrySet()) {
+            if (calls.getValue() <= 0 || !isUnsampledExternal(calls.getKey())) {
+                continue;
+            }
+            // These are probably split too, and answered like the other calls to their address.
+            CallerEnd end = CallerEnd.of(calls.getKey());
+            if (answered.containsKey(end)) {
+                assigned.add(calls.getKey());
+                gains.merge(end, calls.getValue() / answered.get(end), Double::sum);
+            } else if (doubtful.contains(end.caller())) {
+                return Optional.empty();
+            }
+        }
+        return Optional.of(
+                stored.times(
+                        group -> {
+                            if (isAnswered(group) && isSuccess(group)) {
+                                return 1 + gains.getOrDefault(CallerEnd.of(group), 0.0);
+                            }
+                            return assigned.contains(group.unweighted()) ? 0 : 1;
+                        }));
+    }
+
+    /**
+     * Returns the callers with an address whose callee is known only from a few sampled calls, as
+     * when they call hundreds of pods whose spans all arrive late.
+     */
+    private Set<String> callersWithBarelySampledAddresses(Map<CallerEnd, Double> known) {
+        Map<CallerEnd, Long> sampled = new HashMap<>();
+        links.groups()
+                .forEach(
+                        (group, spans) -> {
+                            if (isAnswered(group) && group.weight() > 0) {
+                                sampled.merge(CallerEnd.of(group), spans.total(), Long::sum);
+                            }
+                        });
+        Set<String> callers = new HashSet<>();
+        sampled.forEach(
+                (end, calls) -> {
+                    if (calls <= FEW_CALLS && end.hasAddress() && !known.containsKey(end)) {
+                        callers.add(end.caller());
+                    }
+                });
+        return callers;
+    }
+
+    private void addLinks(CallCounts stored) {
+        Map<Group, Double> inAll = successes(stored);
+        Map<Group, Double> linked = successes(links);
+        Map<Group, Double> factors = new HashMap<>();
+        // By how many calls the ratios exceed what the sample's share would give.
+        Map<CallerEnd, Double> excess = new HashMap<>();
+        linked.forEach(
+                (group, count) -> {
+                    if (count < 0 && inSample.getOrDefault(group, 0.0) > 0) {
+                        double factor =
+                                scale * inAll.getOrDefault(group, 0.0) / inSample.get(group);
+                        factors.put(group, factor);
+                        if (!group.isRequest()) {
+                            excess.merge(
+                                    CallerEnd.of(group), count * (scale - factor), Double::sum);
+                        }
+                    }
+                });
+        Map<CallerEnd, Double> answered = answered(linked);
+        linked.forEach(
+                (group, count) -> {
+                    if (count > 0 && isAnswered(group) && excess.containsKey(CallerEnd.of(group))) {
+                        CallerEnd end = CallerEnd.of(group);
+                        factors.put(group, scale + excess.get(end) / answered.get(end));
+                    }
+                });
+        stored.add(links.times(group -> factors.getOrDefault(group.unweighted(), 0.0)), 1);
+        // These get the scale as their weight, so their counts are rounded like those of a sample.
+        stored.add(
+                links,
+                group -> isSuccess(group) && !factors.containsKey(group.unweighted()) ? scale : 0);
+    }
+
+    /** The single span of a proxy also stands for the call to the proxy, so it is left alone. */
+    private boolean isUnsampledExternal(Group group) {
+        String above = group.call().parentService();
+        return hasTarget(group, CallTarget.Kind.EXTERNAL)
+                && CallerEnd.of(group).hasAddress()
+                && (above.isEmpty() || above.equals(group.service()))
+                && !inSample.containsKey(group);
+    }
+
+    private static Map<CallerEnd, Double> answered(Map<Group, Double> successes) {
+        Map<CallerEnd, Double> sums = new HashMap<>();
+        successes.forEach(
+                (group, count) -> {
+                    if (count > 0 && isAnswered(group)) {
+                        sums.merge(CallerEnd.of(group), count, Double::sum);
+                    }
+                });
+        return sums;
+    }
+
+    private static Map<Group, Double> successes(CallCounts counts) {
+        Map<Group, Double> sums = new HashMap<>();
+        counts.groups()
+                .forEach(
+                        (group, spans) -> {
+                            if (isSuccess(group)) {
+                                sums.merge(
+                                        group.unweighted(),
+                                        group.weight() * (double) spans.total(),
+                                        Double::sum);
+                            }
+                        });
+        return sums;
+    }
+
+    private static boolean isSuccess(Group group) {
+        return group.call().outcome() == SpanOutcome.OK;
+    }
+
+    private static boolean isAnswered(Group group) {
+        return hasTarget(group, CallTarget.Kind.SERVICE);
+    }
+
+    private static boolean hasTarget(Group group, CallTarget.Kind kind) {
+        return !group.isRequest() && CallTarget.parse(group.call().target()).kind() == kind;
+    }
+}
