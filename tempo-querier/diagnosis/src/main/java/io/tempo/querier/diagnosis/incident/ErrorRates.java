@@ -2,16 +2,20 @@ package io.tempo.querier.diagnosis.incident;
 
 import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Multimaps;
+import com.google.common.math.Quantiles;
 
 import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
 
 /** Looks up single errors, which may be too rare for an anomaly, in series. Not thread-safe. */
@@ -21,6 +25,8 @@ final class ErrorRates {
     private static final double EXPLAINED_SHARE = 0.8;
 
     private static final int MANY_ERRORS = 8;
+
+    private static final int DISPERSION_PERIODS = 8;
 
     private final SeriesSet series;
     private final Map<String, ListMultimap<String, SeriesKey>> keysByService = new HashMap<>();
@@ -99,6 +105,43 @@ final class ErrorRates {
         return errors.between(from, anomaly.to()).requests()
                 < ChangePointSearch.leastBadShare(before / requestsBefore)
                         * requests.between(from, anomaly.to()).requests();
+    }
+
+    /** Returns one key, without a route, for each error that is unusual in a pool's time. */
+    Set<SeriesKey> unusualErrorsOf(Anomaly pool) {
+        return pool.buckets().keySet().stream()
+                .filter(key -> series.sum(List.of(key)).stored(pool.from(), pool.to()) > 0)
+                .map(key -> key.ofAllRoutes().as(SeriesKey.Kind.FAILURES))
+                .distinct()
+                .filter(key -> !isUsual(key.error(), pool))
+                .collect(Collectors.toSet());
+    }
+
+    /**
+     * Returns the factor by which a pool's errors vary more over time than independent failures do,
+     * as with retries. It is the median of Pearson's chi-squared per degree of freedom, and at
+     * least 1.
+     */
+    double dispersion(Anomaly pool) {
+        TimeSeries all = series.sum(pool.buckets().keySet());
+        int stride = Math.ceilDiv(pool.to() - pool.from(), DISPERSION_PERIODS);
+        List<Double> factors = new ArrayList<>();
+        for (SeriesKey key : unusualErrorsOf(pool)) {
+            TimeSeries error = of(key.service(), key.error());
+            double share =
+                    error.stored(pool.from(), pool.to()) / all.stored(pool.from(), pool.to());
+            double chiSquared = 0;
+            for (int from = pool.from(); from < pool.to(); from += stride) {
+                int to = Math.min(from + stride, pool.to());
+                double expected = share * all.stored(from, to);
+                chiSquared +=
+                        expected > 0
+                                ? Math.pow(error.stored(from, to) - expected, 2) / expected
+                                : 0;
+            }
+            factors.add(chiSquared / (DISPERSION_PERIODS - 1));
+        }
+        return factors.isEmpty() ? 1 : Math.max(1, Quantiles.median().compute(factors));
     }
 
     /** Returns whether some of the errors that an anomaly adds up cause nearly all of its harm. */
