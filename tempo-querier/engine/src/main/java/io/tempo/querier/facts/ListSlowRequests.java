@@ -112,15 +112,19 @@ public record ListSlowRequests(SelectedTraces selectedTraces, Map<SeriesKey, Int
 
         private boolean reachesSuspect(SpanFacts chunk, int from, int to) {
             for (int row = from; row < to; row++) {
-                int type = chunk.type(row);
-                if (isSuspect[type] == null) {
-                    isSuspect[type] = services.contains(traces.spanType(type).service());
-                }
-                if (isSuspect[type]) {
+                if (wantsRequests(chunk.type(row))) {
                     return true;
                 }
             }
             return false;
+        }
+
+        @Override
+        public boolean wantsRequests(int spanType) {
+            if (isSuspect[spanType] == null) {
+                isSuspect[spanType] = services.contains(traces.spanType(spanType).service());
+            }
+            return isSuspect[spanType];
         }
 
         @Override

@@ -51,6 +51,14 @@ public final class RouteWalk {
          * @param second the Unix second at which the request is counted
          */
         void visit(int series, long second, long calls, long micros);
+
+        /**
+         * Returns whether to divide the time of the requests that enter their service through a
+         * span type, which is given by its number. Errors are visited regardless.
+         */
+        default boolean wantsRequests(int spanType) {
+            return true;
+        }
     }
 
     private final TraceFacts traces;
@@ -157,7 +165,7 @@ public final class RouteWalk {
         link(spans, from, to - from);
         long start = traces.second(row);
         for (entry = 0; entry < to - from; entry++) {
-            if (entries[entry] == entry) {
+            if (entries[entry] == entry && visitor.wantsRequests(typeNumbers[entry])) {
                 addRequest();
                 long second =
                         TraceFacts.countedSecond(
