@@ -314,6 +314,10 @@ final class AnomalyDetector {
     }
 
     private void addDelays(SeriesKey ofAll, List<SeriesKey> routes) {
+        // Many series, such as those of the numbers of calls, have no request that could be slow.
+        if (!series.reaches(routes, DelaySignal.LEAST_SLOW_BUCKET)) {
+            return;
+        }
         Map<SeriesKey, TimeSeries> members = new LinkedHashMap<>();
         long bytes = 0;
         for (SeriesKey key : routes) {

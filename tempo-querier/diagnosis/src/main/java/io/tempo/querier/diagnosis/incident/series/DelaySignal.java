@@ -34,6 +34,9 @@ public final class DelaySignal implements Signal {
      */
     private static final int LEAST_REQUESTS = 5;
 
+    /** No request in a lower duration bucket counts as slow, whatever the factor and the median. */
+    public static final int LEAST_SLOW_BUCKET = bucketOf(FACTORS.getLast(), 0);
+
     private final Map<SeriesKey, TimeSeries> series;
     private final int factor;
 
@@ -55,7 +58,7 @@ public final class DelaySignal implements Signal {
         this.series = series;
         this.factor = factor;
         this.highest = highest;
-        leastBucket = bucketOf(0);
+        leastBucket = bucketOf(factor, 0);
     }
 
     /**
@@ -106,7 +109,7 @@ public final class DelaySignal implements Signal {
                         RequestSums middle = one.median(step - TimeGrid.USUAL, step);
                         double median =
                                 key.kind().sizeOf(middle.meanCalls(), 1000 * middle.meanMillis());
-                        judged.add(new Judged(key, one, bucketOf(median)));
+                        judged.add(new Judged(key, one, bucketOf(factor, median)));
                     }
                 });
         return judged.size() == 1
@@ -115,11 +118,11 @@ public final class DelaySignal implements Signal {
     }
 
     /**
-     * Returns the lowest duration bucket that counts as slow. Its lower bound is about {@link
-     * #factor} times the median. A median below {@link #LEAST_DELAY_MICROS} is raised first, so
-     * that a step from 1 ms to 2 ms does not count as a slowdown.
+     * Returns the lowest duration bucket that counts as slow. Its lower bound is about {@code
+     * factor} times the median. A median below {@link #LEAST_DELAY_MICROS} is raised first, so that
+     * a step from 1 ms to 2 ms does not count as a slowdown.
      */
-    private int bucketOf(double medianMicros) {
+    private static int bucketOf(int factor, double medianMicros) {
         double limit = factor * Math.max(medianMicros, (medianMicros + LEAST_DELAY_MICROS) / 2);
         return Math.max(1, RouteSeries.bucketOf(limit * Math.pow(2, 0.25)));
     }

@@ -69,6 +69,12 @@ public final class SeriesSet {
                     ? this
                     : new Term(key.withLifetime(SeriesKey.Lifetime.SHORT), stepSeconds, cells);
         }
+
+        private int highestBucket() {
+            int[] highest = {0};
+            cells.accept((_, bucket, _, _, _) -> highest[0] = Math.max(highest[0], bucket));
+            return highest[0];
+        }
     }
 
     /**
@@ -247,9 +253,19 @@ public final class SeriesSet {
      * pass a test.
      */
     public TimeSeries sum(Collection<SeriesKey> keys, Predicate<Deployment> test) {
-        List<Term> some = termsOf(keys).filter(term -> test.test(term.key().deployment())).toList();
-        return new TimeSeries(
-                grid.steps(), consumer -> some.forEach(term -> visit(term, 0, consumer)));
+        TimeSeries.Builder sum = new TimeSeries.Builder(grid.steps());
+        termsOf(keys)
+                .filter(term -> test.test(term.key.deployment()))
+                .forEach(term -> add(term, 0, sum));
+        return sum.build();
+    }
+
+    /**
+     * Returns whether a series with one of the given {@link #keys} has a request in a duration
+     * bucket or a higher one, even outside the grid. This is much cheaper than their {@link #sum}.
+     */
+    public boolean reaches(Collection<SeriesKey> keys, int bucket) {
+        return termsOf(keys).anyMatch(term -> term.highestBucket() >= bucket);
     }
 
     private Stream<Term> termsOf(Collection<SeriesKey> keys) {
@@ -262,16 +278,10 @@ public final class SeriesSet {
      */
     public TimeSeries sumAligned(Map<SeriesKey, Integer> buckets, int aligned) {
         Map<SeriesKey, Integer> stored = byStoredKey(buckets);
-        return new TimeSeries(
-                grid.steps(),
-                consumer ->
-                        termsOf(buckets.keySet())
-                                .forEach(
-                                        term ->
-                                                visit(
-                                                        term,
-                                                        aligned - stored.get(term.key.pooled()),
-                                                        consumer)));
+        TimeSeries.Builder sum = new TimeSeries.Builder(grid.steps());
+        termsOf(buckets.keySet())
+                .forEach(term -> add(term, aligned - stored.get(term.key.pooled()), sum));
+        return sum.build();
     }
 
     /**
@@ -287,14 +297,14 @@ public final class SeriesSet {
         return stored;
     }
 
-    private void visit(Term term, int shift, TimeSeries.Consumer consumer) {
+    private void add(Term term, int shift, TimeSeries.Builder sum) {
         double weight = term.key.adjustedCount();
         term.cells.accept(
                 (stored, bucket, requests, calls, micros) -> {
                     int step = grid.stepOf(stored * term.stepSeconds);
                     if (step >= 0 && step < grid.steps()) {
                         int shifted = Math.clamp(bucket + shift, 0, RouteSeries.BUCKETS - 1);
-                        consumer.accept(step, shifted, weight, requests, calls, micros);
+                        sum.add(step, shifted, weight, requests, calls, micros);
                     }
                 });
     }

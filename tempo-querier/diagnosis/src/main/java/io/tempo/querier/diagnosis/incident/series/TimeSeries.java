@@ -1,5 +1,10 @@
 package io.tempo.querier.diagnosis.incident.series;
 
+import io.tempo.core.index.facts.RouteSeries;
+
+import java.util.Arrays;
+import java.util.Objects;
+
 /**
  * Counts of requests by time step and duration bucket, added up from stored time series and kept as
  * prefix sums. So it takes constant time to count the requests that exceed a given duration in any
@@ -33,52 +38,71 @@ public final class TimeSeries {
      */
     private final double[] sums;
 
-    /**
-     * A source of request counts, each for one time step and duration bucket. It can be iterated
-     * more than once.
-     */
-    @FunctionalInterface
-    interface Cells {
-        void forEach(Consumer consumer);
-    }
+    /** Adds up request counts that arrive in any order. Not thread-safe. */
+    static final class Builder {
 
-    /**
-     * Receives the counts of one time step and duration bucket. Because of sampling, each stored
-     * request stands for {@code weight} real ones.
-     */
-    @FunctionalInterface
-    interface Consumer {
-        void accept(int step, int bucket, double weight, long requests, long calls, long micros);
-    }
+        /** Numbers the steps from 1 as they first get data, so that empty steps take no memory. */
+        private final char[] slots;
 
-    TimeSeries(int steps, Cells cells) {
-        rows = new char[steps + 1];
-        long[] seen = {0};
-        cells.forEach(
-                (step, bucket, _, _, _, _) -> {
-                    rows[step + 1] = 1;
-                    seen[0] |= 1L << bucket;
-                });
-        for (int step = 0; step < steps; step++) {
-            rows[step + 1] = (char) (rows[step + 1] + rows[step]);
+        /** For each duration bucket, the {@link #FIELDS} totals of each slot; null without data. */
+        private final double[][] totals = new double[RouteSeries.BUCKETS][];
+
+        private char slotCount;
+        private long buckets;
+
+        Builder(int steps) {
+            slots = new char[steps];
         }
-        buckets = seen[0];
-        width = FIELDS * (Long.bitCount(buckets) + 1);
-        sums = new double[(rows[steps] + 1) * width];
-        cells.forEach(
-                (step, bucket, weight, requests, calls, micros) -> {
-                    int at = position(step + 1, bucket);
-                    sums[at + REQUESTS] += weight * (double) requests;
-                    sums[at + STORED] += (double) requests;
-                    sums[at + CALLS] += weight * (double) calls;
-                    sums[at + MILLIS] += weight * (double) micros / 1000;
-                });
-        for (int row = width; row < sums.length; row += width) {
-            for (int at = row + width - FIELDS - 1; at >= row; at--) {
-                sums[at] += sums[at + FIELDS];
+
+        /**
+         * Adds counts to one time step and duration bucket. Because of sampling, each stored
+         * request stands for {@code weight} real ones.
+         */
+        void add(int step, int bucket, double weight, long requests, long calls, long micros) {
+            if (slots[step] == 0) {
+                slots[step] = ++slotCount;
             }
-            for (int at = row; at < row + width; at++) {
-                sums[at] += sums[at - width];
+            int at = FIELDS * slots[step];
+            double[] own = totals[bucket];
+            if (own == null || at >= own.length) {
+                own = own == null ? new double[2 * at] : Arrays.copyOf(own, 2 * at);
+                totals[bucket] = own;
+                buckets |= 1L << bucket;
+            }
+            own[at + REQUESTS] += weight * (double) requests;
+            own[at + STORED] += (double) requests;
+            own[at + CALLS] += weight * (double) calls;
+            own[at + MILLIS] += weight * (double) micros / 1000;
+        }
+
+        TimeSeries build() {
+            return new TimeSeries(this);
+        }
+    }
+
+    private TimeSeries(Builder counts) {
+        rows = new char[counts.slots.length + 1];
+        buckets = counts.buckets;
+        width = FIELDS * (Long.bitCount(buckets) + 1);
+        sums = new double[(counts.slotCount + 1) * width];
+        double[][] columns =
+                Arrays.stream(counts.totals).filter(Objects::nonNull).toArray(double[][]::new);
+        for (int step = 0; step < counts.slots.length; step++) {
+            rows[step + 1] = rows[step];
+            if (counts.slots[step] > 0) {
+                addRow(++rows[step + 1] * width, columns, FIELDS * counts.slots[step]);
+            }
+        }
+    }
+
+    /** Fills a row with the previous one plus the totals that each column has at {@code from}. */
+    private void addRow(int row, double[][] columns, int from) {
+        for (int field = 0; field < FIELDS; field++) {
+            double slower = 0;
+            for (int column = columns.length - 1; column >= 0; column--) {
+                slower += from < columns[column].length ? columns[column][from + field] : 0;
+                int at = row + FIELDS * column + field;
+                sums[at] = slower + sums[at - width];
             }
         }
     }
