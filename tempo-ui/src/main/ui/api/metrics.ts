@@ -42,6 +42,8 @@ const LONG_SECONDS = 6 * 3600;
 export const SCAN_LIMIT = 'scan_traces=20000000';
 /** With this hint a query reads only a sample of a busy server's blocks. Its caller marks the figures as estimates. */
 export const SMALL_SCAN = 'scan_traces=300000';
+/** With this hint a query reads only one part of the blocks for each step. It shows where spans are, but not how many. */
+export const SMALLEST_SCAN = 'scan_traces=1';
 /** The server's warning about such a sample. */
 const SAMPLED_SCANS = /Values are estimated from \d+ of \d+ scans.*?to see all(\. )?/;
 
@@ -83,8 +85,14 @@ async function fetchMetrics(parameters: MetricsRequest, signal?: AbortSignal): P
   return answer;
 }
 
+/** Whether the values of a response are scaled up from a sample of the blocks. */
+export function isFromSample({ message = '' }: MetricsAnswer): boolean {
+  return SAMPLED_SCANS.test(message);
+}
+
 function reportMessage(query: string, message = ''): void {
-  const unexpected = query.includes(SMALL_SCAN) ? message.replace(SAMPLED_SCANS, '') : message;
+  const wantsSample = [SMALL_SCAN, SMALLEST_SCAN].some((hint) => new RegExp(`${hint}\\b`).test(query));
+  const unexpected = wantsSample ? message.replace(SAMPLED_SCANS, '') : message;
   reportPartial(query, unexpected);
 }
 

@@ -1,4 +1,4 @@
-import { occupied, seriesOf, stepOf, type MetricsAnswer, type Series } from '../api/metrics';
+import { occupied, seriesOf, SMALLEST_SCAN, stepOf, withHint } from '../api/metrics';
 import type { Range } from '../state/range';
 import { conditionsOf, narrowed, operandsOf, splitExclusion } from './conditions';
 import { stagesOf } from './stages';
@@ -44,11 +44,21 @@ export function leavesSpansOpen(query: string): boolean {
 }
 
 const SHORTEST_SECONDS = 60;
+/** A step of the probe for where spans are has so many steps of a chart. */
+const PROBED_STEPS = 10;
 
 /** The part of a range that has a filter's spans, if that is under a quarter. */
 export async function filledPart(spans: string, range: Range, signal: AbortSignal): Promise<Range | undefined> {
   const query = `${spans} | count_over_time() with (exemplars=false, sample=true)`;
-  return partOf(range, (await fittedSeries(range, (part) => seriesOf(query, part, signal))).range);
+  // Spans that a small sample finds far apart rule out such a part, without a scan of the whole range.
+  const step = PROBED_STEPS * stepOf(range);
+  const probe = await seriesOf(withHint(query, SMALLEST_SCAN), range, signal, step);
+  const found = occupied(probe.series ?? [], range, step);
+  if (found && 4 * (found.end - found.start - 2 * step) >= range.end - range.start) {
+    return undefined;
+  }
+  const ask = (part: Range) => seriesOf(query, part, signal);
+  return partOf(range, (await fittedAnswer(range, ask, ({ series = [] }, part) => occupied(series, part))).range);
 }
 
 /** A fitted range, unless it is the one that was asked for. */
@@ -56,27 +66,16 @@ export function partOf(asked: Range, fitted: Range): Range | undefined {
   return fitted === asked ? undefined : fitted;
 }
 
-/** Asks for series, and again for a part of the range as long as they fill under a quarter of it. */
-export async function fittedSeries(
-  asked: Range,
-  ask: (part: Range) => Promise<MetricsAnswer>,
-  shortestSeconds = SHORTEST_SECONDS,
-): Promise<{ range: Range; series: Series[] }> {
-  const { range, answer } = await fittedAnswer(
-    asked,
-    ask,
-    ({ series = [] }, part) => occupied(series, part),
-    shortestSeconds,
-  );
-  return { range, series: answer.series ?? [] };
-}
-
-/** As {@link fittedSeries}, for any answer of which `filled` says what part of its range has data. */
+/**
+ * Asks for a range, and again for a part of it as long as the data fills under a quarter of it.
+ *
+ * @param filled says what part of its range an answer has data for
+ */
 export async function fittedAnswer<T>(
   range: Range,
   ask: (part: Range) => Promise<T>,
   filled: (answer: T, asked: Range) => Range | undefined,
-  shortestSeconds: number,
+  shortestSeconds = SHORTEST_SECONDS,
 ): Promise<{ range: Range; answer: T }> {
   const answer = await ask(range);
   const part = filled(answer, range);

@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 
 import { awaited, byClock } from './clock';
+import { afterMainContent, leading } from './deferral';
 import { useRetries } from './retry';
 import { CANCELLED, Work } from './work';
 
@@ -19,11 +20,12 @@ export interface Answer<T> {
 /**
  * Sends the request on mount, and again whenever one of `causes` changes. The user can cancel it. A request may `show`
  * what it has so far, which stays if it fails. The page does not show that it waits for a request `inBackground`.
+ * One that is `deferred` waits for the page's main content, which is all requests that are not.
  */
 export function useAnswer<T>(
   ask: (signal: AbortSignal, show: (interim: T) => void) => Promise<T>,
   causes: unknown[],
-  { inBackground = false } = {},
+  { inBackground = false, deferred = false } = {},
 ): Answer<T> {
   const [answer, setAnswer] = useState<Answer<T>>({ running: true });
   const retries = useRetries(answer.failure);
@@ -58,8 +60,17 @@ export function useAnswer<T>(
     if (!isQuiet) {
       setAnswer((old) => ({ value: old.value, running: true }));
     }
+    const request = deferred
+      ? afterMainContent().then(() => {
+          work.signal.throwIfAborted();
+          return ask(work.signal, show);
+        })
+      : ask(work.signal, show);
+    if (!deferred) {
+      leading(request);
+    }
     awaited(
-      ask(work.signal, show).then(
+      request.then(
         (value) => settle({ value }),
         (failure: unknown) => settle({ value: isQuiet ? answer.value : interim, failure }),
       ),

@@ -8,7 +8,6 @@ const LOOK_EVERY_MILLIS = 1000;
 /** A range moves on by this part of its length, so that long ranges, which cost more, are asked for less often. */
 const PART = 1 / 120;
 const SOONEST_MILLIS = 10_000;
-const MAX_DEFERRAL_MILLIS = 2000;
 /** A page rests so many times as long as its last answers took, so that it does not keep a slow server busy. */
 const REST_FACTOR = 3;
 /** These pages combine several diagnoses, and move on half as often. */
@@ -39,12 +38,6 @@ export async function pauseUntilIdle(millis: number): Promise<void> {
   while (waiting.size > 0) {
     await Promise.all(waiting);
   }
-}
-
-/** Runs a request once those that have begun have ended, so that it does not slow them down, or after two seconds. */
-export async function afterOthers<T>(ask: () => Promise<T>): Promise<T> {
-  await Promise.race([Promise.all(waiting), new Promise((resolve) => setTimeout(resolve, MAX_DEFERRAL_MILLIS))]);
-  return ask();
 }
 
 /** A number that grows whenever the range has moved on. */

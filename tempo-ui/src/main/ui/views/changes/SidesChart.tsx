@@ -36,6 +36,7 @@ export function SidesChart({
   } = useAnswer<Density>(
     async (signal, show) => densityOf(view.q ?? '', noun, range, signal, show),
     [view.q, noun, range],
+    { deferred: true },
   );
   if (!density?.cells.length) {
     return running ? (
@@ -53,13 +54,17 @@ export function SidesChart({
   const bounds = boundsIn(against === 'rest' ? (view.sel ?? '') : '', density.axis.field);
   const isPart = part.start > range.start || part.end < range.end || (bounds.over ?? bounds.upTo) !== undefined;
   return (
-    <Heatmap
-      density={density}
-
-      releases={releases}
-      incidents={incidents}
-      marked={isPart ? { from: 1000 * part.start, to: 1000 * part.end, ...bounds } : undefined}
-      onSelect={choose}
-    />
+    <>
+      <Heatmap
+        density={density}
+        releases={releases}
+        incidents={incidents}
+        marked={isPart ? { from: 1000 * part.start, to: 1000 * part.end, ...bounds } : undefined}
+        onSelect={choose}
+      />
+      {density.isEstimate && density.hasExactFailures && (
+        <p class="hint">{`The chart estimates the successful ${noun}s from a sample.`}</p>
+      )}
+    </>
   );
 }

@@ -99,6 +99,7 @@ function Comparison({
         ? { query, range, ...(await incidentsOf(query, range, signal, { changes: opensOnIncident, quick: true })) }
         : undefined,
     [against === 'before', query, range],
+    { deferred: against === 'before' && !opensOnIncident },
   );
   const incidents = found.value?.incidents.filter(({ compared }) => compared) ?? [];
   const view =

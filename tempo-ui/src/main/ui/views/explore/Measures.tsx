@@ -1,20 +1,21 @@
 import { useEffect, useMemo } from 'preact/hooks';
 import type { Incident } from '../../api/incidents';
 
-import { labelOf, spansIn, unitOf, type Series } from '../../api/metrics';
+import { labelOf, occupied, type Series } from '../../api/metrics';
 import { SERVICE, type Release } from '../../api/releases';
 import { seriesOf } from '../../api/traffic';
 import { Chart } from '../../parts/Chart';
 import { amount } from '../../parts/format';
 import { Loading, Problem } from '../../parts/Parts';
 import { useReleases } from '../../parts/ReleaseMarks';
-import { FAILED, FULL_SERVICE, narrowed, testsSingleSpans } from '../../query/conditions';
-import { alsoWith, fittedSeries, leavesSpansOpen, partOf, REQUESTS, selecting } from '../../query/spanFilters';
-import { useAnswer } from '../../state/answer';
+import { FAILED, FULL_SERVICE, narrowed } from '../../query/conditions';
+import { alsoWith, fittedAnswer, leavesSpansOpen, partOf, REQUESTS, selecting } from '../../query/spanFilters';
+import { useAnswer, type Answer } from '../../state/answer';
 import type { Range } from '../../state/range';
 import { change, linkChoosing, type View } from '../../state/url';
-import { groupsOf, ORDERS, seriesFor } from './groups';
+import { groupsOf, joinHint, ORDERS, seriesFor } from './groups';
 import { GroupChoices, GroupTable } from './GroupTable';
+import { totalsOf } from './totals';
 import type { Step } from './trend';
 
 const MOST_LINES = 6;
@@ -34,16 +35,20 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
   const query = view.q ?? '';
   const of = view.of ?? (isOfService || leavesSpansOpen(query) ? 'requests' : 'spans');
   const spans = of === 'requests' ? alsoWith(query, REQUESTS) : selecting(query);
-  // Rows narrow the query by the server's names, which need no join of split traces either.
-  const joins = `join=${!testsSingleSpans(query)}`;
+  const namesService = query.includes(SERVICE) || query.includes(FULL_SERVICE);
+  const by = view.by ?? (namesService ? 'name' : SERVICE);
   const { value, failure, running } = useAnswer(
     async (signal) => {
-      const ask = (part: Range) => seriesOf(`${spans} | rate() with (exemplars=false, ${joins})`, part, signal);
+      const ask = async (part: Range) => {
+        const { groups, rates } = await groupsOf(spans, by, part, signal);
+        return { groups, ...(await totalsOf(spans, rates, part, signal)) };
+      };
       // A range that the user has chosen stays as it is.
-      const rate = await fittedSeries(range, ask, view.start ? Infinity : undefined);
-      return { ...rate, part: partOf(range, rate.range), all: spansIn(rate.series[0] ?? {}, rate.range) };
+      const shortest = view.start ? Infinity : undefined;
+      const fitted = await fittedAnswer(range, ask, ({ rate }, part) => occupied([rate], part), shortest);
+      return { ...fitted.answer, spans, by, range: fitted.range, part: partOf(range, fitted.range) };
     },
-    [spans, range, view.tenant],
+    [spans, by, range, view.tenant],
   );
   // A service that serves no requests, such as a library, has only other spans to show.
   useEffect(() => {
@@ -54,21 +59,36 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
   // All else is asked for at once, and again if the spans fill only a small part of the range.
   const shown = value?.part ?? range;
   const marks = { releases: useReleases(shown).value?.filter(({ service }) => isMarked(service)), incidents };
-  const namesService = query.includes(SERVICE) || query.includes(FULL_SERVICE);
-  const by = view.by ?? (namesService ? 'name' : SERVICE);
   const order = ORDERS[view.order ?? ''] ? view.order! : 'count';
-  const grouped = useAnswer(
-    async (signal) => ({ by, range: shown, groups: await groupsOf(spans, by, shown, signal) }),
-    [spans, by, shown],
-  );
   const groups = useMemo(
-    () => [...(grouped.value?.groups ?? [])].sort((a, b) => ORDERS[order]!(b) - ORDERS[order]!(a)),
-    [grouped.value, order],
+    () => [...(value?.groups ?? [])].sort((a, b) => ORDERS[order]!(b) - ORDERS[order]!(a)),
+    [value, order],
   );
-  const errors = useSeries(view.by ? undefined : `${narrowed(spans, FAILED)} | rate() with (${joins})`, shown);
-  const durations = useSeries(
-    view.by ? undefined : `${spans} | quantile_over_time(duration, .5, .95, .99) with (${joins})`,
-    shown,
+  // The examples of grouped series are rarely failures. A query for these reads only traces with errors.
+  const { value: examples } = useAnswer(
+    async (signal) => {
+      if (view.by || !value?.failed) {
+        return undefined;
+      }
+      const failures = `${narrowed(value.spans, FAILED)} | rate() with (${joinHint(value.spans)})`;
+      const { series } = await seriesOf(failures, value.range, signal);
+      return { spans: value.spans, exemplars: series?.[0]?.exemplars };
+    },
+    [value, !view.by],
+    { inBackground: true },
+  );
+  const exemplars = examples?.spans === value?.spans ? examples?.exemplars : undefined;
+  const [rate, failing] = useMemo(
+    () => (value?.all ? [[value.rate], [{ ...value.failing, exemplars }]] : [[], []]),
+    [value, exemplars],
+  );
+  // Quantiles of groups cannot be combined, so those of all spans need their own query.
+  const durations = useAnswer(
+    async (signal) => {
+      const quantiles = `${spans} | quantile_over_time(duration, .5, .95, .99) with (${joinHint(spans)})`;
+      return view.by ? undefined : { range: shown, series: (await seriesOf(quantiles, shown, signal)).series ?? [] };
+    },
+    [spans, !view.by, shown],
   );
   const noun = of === 'requests' ? 'Served' : 'Spans';
   const title = of !== 'requests' ? 'Spans' : namesService ? 'Served requests' : 'Served by all services';
@@ -77,7 +97,7 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
     groups
       .filter(({ steps, failed }) => steps.size > 0 && (failed > 0 || measure !== 'failing'))
       .slice(0, MOST_LINES)
-      .map((group) => seriesFor(group, grouped.value!.by, measure));
+      .map((group) => seriesFor(group, value!.by, measure));
   return (
     <>
       {!value && running && <Loading text="Counting …" />}
@@ -94,37 +114,24 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
             <>
               <Chart
                 title={title}
-                series={value.series}
+                series={rate}
                 range={value.range}
                 unit="per second"
                 {...marks}
                 totals={{ all: `${value.all.toLocaleString('en')} in all` }}
               />
-              <Measure
+              <Chart
                 title="Errors"
-                answer={errors}
+                series={failing}
+                range={value.range}
+                unit="per second"
                 {...marks}
                 bad
-                totalsOf={([series = {}], part) => {
-                  const failed = spansIn(series, part);
-                  return {
-                    all: `${failed.toLocaleString('en')} in all · ${amount(failed / Math.max(1, value.all), 'share')}`,
-                  };
+                totals={{
+                  all: `${value.failed.toLocaleString('en')} in all · ${amount(value.failed / Math.max(1, value.all), 'share')}`,
                 }}
               />
-              <Measure
-                title="Duration"
-                answer={durations}
-                {...marks}
-                totalsOf={(series) =>
-                  Object.fromEntries(
-                    series.map((one) => [
-                      `p${Math.round(100 * Number(labelOf(one, 'p')))}`,
-                      amount(one.overall ?? 0, 'seconds'),
-                    ]),
-                  )
-                }
-              />
+              <Durations answer={durations} {...marks} />
             </>
           )}
         </div>
@@ -140,12 +147,20 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
           </a>
         </div>
       ) : (
-        value && (
-          <section class={grouped.running ? 'groups older' : 'groups'}>
+        // After a failure, the user may choose another field.
+        (value || (view.by && failure !== undefined)) && (
+          <section class={running ? 'groups older' : 'groups'}>
             {!isOfService && <GroupChoices view={view} by={by} of={of} range={range} />}
-            {grouped.failure !== undefined && <Problem failure={grouped.failure} part="No table" />}
-            {grouped.value && groups.length > 0 && (
-              <GroupTable {...grouped.value} view={view} groups={groups} order={order} spans={spans} noun={noun} />
+            {value && groups.length > 0 && (
+              <GroupTable
+                view={view}
+                groups={groups}
+                by={value.by}
+                order={order}
+                spans={spans}
+                noun={noun}
+                range={value.range}
+              />
             )}
           </section>
         )
@@ -154,34 +169,23 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
   );
 }
 
-function useSeries(query: string | undefined, range: Range) {
-  return useAnswer(
-    async (signal) =>
-      query ? { range, unit: unitOf(query), series: (await seriesOf(query, range, signal)).series ?? [] } : undefined,
-    [query, range],
-  );
-}
-
-interface MeasureProps {
-  title: string;
-  answer: ReturnType<typeof useSeries>;
+interface DurationsProps {
+  answer: Answer<{ range: Range; series: Series[] } | undefined>;
   releases: Release[] | undefined;
   incidents: Incident[] | undefined;
-  bad?: boolean;
-  totalsOf(series: Series[], range: Range): Record<string, string>;
 }
 
-/** A chart that loads and fails on its own. */
-function Measure({ answer: { value, failure }, totalsOf, ...chart }: MeasureProps) {
+/** The chart of the quantiles, which loads and fails on its own. */
+function Durations({ answer: { value, failure }, ...marks }: DurationsProps) {
+  const totals = value?.series.map((one) => [
+    `p${Math.round(100 * Number(labelOf(one, 'p')))}`,
+    amount(one.overall ?? 0, 'seconds'),
+  ]);
   return value ? (
-    <Chart {...chart} {...value} totals={totalsOf(value.series, value.range)} />
+    <Chart title="Duration" unit="seconds" {...value} {...marks} totals={Object.fromEntries(totals!)} />
   ) : (
     <div class="chart">
-      {failure === undefined ? (
-        <p class="hint">{`${chart.title} …`}</p>
-      ) : (
-        <Problem failure={failure} part={chart.title} />
-      )}
+      {failure === undefined ? <p class="hint">Duration …</p> : <Problem failure={failure} part="Duration" />}
     </div>
   );
 }

@@ -56,6 +56,17 @@ interface Sample {
   hasFailures: boolean;
 }
 
+export interface Grouped {
+  groups: Group[];
+  /** The series of `rate()` by group and outcome; undefined if they may lack some groups. */
+  rates?: Series[];
+}
+
+/** Without this hint, the server's names of services and operations would have it join all split traces. */
+export function joinHint(spans: string): string {
+  return `join=${!testsSingleSpans(spans)}`;
+}
+
 /** Groups the spans of a range by a field. Operations of different services are different groups. */
 export async function groupsOf(
   spans: string,
@@ -63,9 +74,8 @@ export async function groupsOf(
   range: Range,
   signal: AbortSignal,
   sample?: Sample,
-): Promise<Group[]> {
-  // The server's names of services and operations would have it join all split traces.
-  const joins = `join=${!testsSingleSpans(spans)}`;
+): Promise<Grouped> {
+  const joins = joinHint(spans);
   const hints = sample ? `${joins}, ${SMALL_SCAN}` : joins;
   const fields = by === 'name' ? [FULL_SERVICE, SERVICE, OPERATION] : by === SERVICE ? [FULL_SERVICE, by] : [by];
   const [byFields, byOutcomeToo] = [fields, [...new Set([...fields, FAILED.field])]].map(
@@ -119,8 +129,8 @@ export async function groupsOf(
     followed = alsoWith(spans, largest.join(' || ') || 'false');
   }
 
-  const stepsOf = async (measure: string) =>
-    (await seriesOf(`${followed} | ${measure} with (exemplars=false, ${hints})`, range, signal)).series ?? [];
+  const stepsOf = (measure: string) =>
+    seriesOf(`${followed} | ${measure} with (exemplars=false, ${hints})`, range, signal);
   const addSteps = (series: Series, measure: keyof Step) => {
     const { steps } = groupOf(series);
     for (const { timestampMs, value } of series.samples ?? []) {
@@ -129,7 +139,10 @@ export async function groupsOf(
       step[measure] += Number(value ?? 0);
     }
   };
-  const [rates, times] = await Promise.all([stepsOf(`rate() ${byOutcomeToo}`), stepsOf(quantiles)]);
+  const [{ series: rates = [], message }, { series: times = [] }] = await Promise.all([
+    stepsOf(`rate() ${byOutcomeToo}`),
+    stepsOf(quantiles),
+  ]);
   for (const series of rates) {
     addSteps(series, 'rate');
     if (isFailed(series)) {
@@ -146,7 +159,10 @@ export async function groupsOf(
     }
   }
   const groups = fields[0] === FULL_SERVICE ? withShortNames(largestFirst(), by) : largestFirst();
-  return groups.map((group) => ({ ...group, change: changeIn(group.steps, range, stepOf(range)) }));
+  return {
+    groups: groups.map((group) => ({ ...group, change: changeIn(group.steps, range, stepOf(range)) })),
+    rates: followed === spans && !message ? rates : undefined,
+  };
 }
 
 /** As in the server's answers, a service has its namespace only if another one shares its name. */
@@ -171,7 +187,7 @@ function withShortNames(groups: Group[], by: string): Group[] {
   });
 }
 
-function isFailed(series: Series): boolean {
+export function isFailed(series: Series): boolean {
   return labelOf(series, FAILED.field) === 'failed';
 }
 

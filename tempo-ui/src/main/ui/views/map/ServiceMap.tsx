@@ -10,7 +10,6 @@ import { QueryBar } from '../../query/QueryBar';
 import { selecting } from '../../query/spanFilters';
 import { stagesOf } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
-import { afterOthers } from '../../state/clock';
 import { change, linkTo, useView, type View } from '../../state/url';
 import { Figures, Name } from './CallCells';
 import { draw, failingAlone } from './drawing';
@@ -31,10 +30,9 @@ export function ServiceMap() {
     [view.q, range, view.tenant],
   );
   const found = useAnswer(
-    async (signal) =>
-      range && afterOthers(() => incidentsOf(stagesOf(view.q ?? '').spans, range, signal, { quick: true })),
+    async (signal) => range && incidentsOf(stagesOf(view.q ?? '').spans, range, signal, { quick: true }),
     [view.q, range, view.tenant],
-    { inBackground: true },
+    { inBackground: true, deferred: true },
   );
   const ongoing = found.value?.incidents.filter(({ ongoing }) => ongoing) ?? [];
   useEffect(() => {

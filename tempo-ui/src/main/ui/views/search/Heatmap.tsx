@@ -16,13 +16,15 @@ interface Props extends ChartExtras {
 
 /** Counts by start time and duration. Darker cells have more spans; the red part of a cell has errors. */
 export function Heatmap({ density, view, ...extras }: Props) {
-  const { times, durations, cells, noun, axis, isEstimate } = density;
+  const { times, durations, cells, noun, axis, isEstimate, hasExactFailures } = density;
   const most = Math.max(...cells.map(({ spans }) => spans));
   const inside = (selection: Selection) => {
     const chosenCells = cells.filter(({ column, row }) => contains(selection, times[column]!, durations[row]!));
     // A sum of estimates has no more than two digits.
     const rounded = (all: number) => (isEstimate ? Number(all.toPrecision(2)) : all);
-    return { spans: rounded(sum(chosenCells, 'spans')), failed: rounded(sum(chosenCells, 'failed')) };
+    const failed = sum(chosenCells, 'failed');
+    const shownFailed = hasExactFailures ? failed : rounded(failed);
+    return { spans: Math.max(shownFailed, rounded(sum(chosenCells, 'spans'))), failed: shownFailed };
   };
   return (
     <>

@@ -47,7 +47,7 @@ export function useCounts(view: View, range: Range, more: boolean): Counts {
   const found = useAnswer(
     async (signal) => (view.q ? undefined : incidentsOf('', await settled(range), signal, { quick: true })),
     [!view.q, range.start, range.end, view.tenant],
-    { inBackground: true },
+    { inBackground: true, deferred: !view.q },
   );
   return { density, totals, releases, found };
 }

@@ -1,10 +1,21 @@
-import { labelOf, stepOf, type Series } from '../../api/metrics';
+import { isFromSample, labelOf, occupied, SMALL_SCAN, stepOf, withHint, type Series } from '../../api/metrics';
 import { requestsOf, type Requests } from '../../api/requests';
 import { measurable } from '../../api/server';
 import { isWeighted, seriesOf } from '../../api/traffic';
-import { FAILED, narrowed, ROOT, TOP, TRACE_FAILED, wantsTraces } from '../../query/conditions';
+import {
+  FAILED,
+  filterOf,
+  isFailure,
+  narrowed,
+  ROOT,
+  testsSingleSpans,
+  TOP,
+  TRACE_FAILED,
+  wantsTraces,
+} from '../../query/conditions';
 import type { Axis } from '../../query/selection';
-import { alsoWith, fittedAnswer, fittedSeries, partOf, selecting } from '../../query/spanFilters';
+import { alsoWith, fittedAnswer, partOf, selecting } from '../../query/spanFilters';
+import { countsExactly, estimateReporter } from '../../state/estimates';
 import type { Range } from '../../state/range';
 import type { View } from '../../state/url';
 
@@ -26,6 +37,8 @@ export interface Density extends Grid {
   /** Also those without a duration, which are in no cell. */
   total: number;
   isEstimate: boolean;
+  /** Whether the failures are counted exactly, even if the rest is an estimate. */
+  hasExactFailures: boolean;
   /** What was counted, if that is not all of the range. */
   part?: Range;
   /** What the cells are from, if they count requests. */
@@ -69,6 +82,7 @@ export async function densityOf(
     axis: { field: 'duration', span: requests.lacksRoots ? TOP : ROOT },
     total: requests.requests,
     isEstimate: requests.estimated.includes('cells'),
+    hasExactFailures: !requests.estimated.includes('failedRequests'),
     requests,
   };
 }
@@ -111,7 +125,8 @@ export function gridOf(
 
 /**
  * Counts spans or whole traces with TraceQL. Histograms have a bucket for each doubling; where that is cheap, the upper
- * halves of the buckets are counted too, for twice the rows.
+ * halves of the buckets are counted too, for twice the rows. Where a large scan would be needed, the successful spans
+ * are estimated from a sample.
  */
 async function histogramOf(
   query: string,
@@ -124,33 +139,50 @@ async function histogramOf(
     noun === 'trace'
       ? ([narrowed(query, TOP), 'trace:duration', TRACE_FAILED.field] as const)
       : ([query, 'duration', FAILED.field] as const);
-  const histogram = (spans: string, part: Range) =>
-    seriesOf(
-      `${spans} | histogram_over_time(${measure}) by (${outcome}) with (exemplars=false, zeros=true)`,
-      part,
-      signal,
-    );
-  const { range, series } = await fittedSeries((await measurable(asked)).range, (part) => histogram(all, part), 0);
-  const cellsIn = (found: Series[] = []) =>
-    cellsOf(
-      found,
-      found.filter((one) => labelOf(one, outcome) === 'failed'),
-      range,
-      stepOf(range),
-    );
+  const histogram = (spans: string) =>
+    `${spans} | histogram_over_time(${measure}) by (${outcome}) with (exemplars=false, zeros=true)`;
+  const isFailed = (one: Series) => labelOf(one, outcome) === 'failed';
+  // A sample does not join split traces, and saves nothing if all spans have failed.
+  const maySample = noun === 'span' && testsSingleSpans(query) && !filterOf(query)?.some(isFailure) && !countsExactly();
+  const reportEstimate = estimateReporter();
+  const count = async (part: Range) => {
+    const answer = await seriesOf(maySample ? withHint(histogram(all), SMALL_SCAN) : histogram(all), part, signal);
+    const { series = [] } = answer;
+    if (!maySample || !isFromSample(answer)) {
+      return { series, isSampled: false, hasExactFailures: !isFromSample(answer) };
+    }
+    reportEstimate();
+    const failures = await seriesOf(histogram(narrowed(all, FAILED)), part, signal);
+    return {
+      series: [...series.filter((one) => !isFailed(one)), ...(failures.series ?? [])],
+      isSampled: true,
+      hasExactFailures: !isFromSample(failures),
+    };
+  };
+  const { range, answer } = await fittedAnswer(
+    (await measurable(asked)).range,
+    count,
+    // A sample may have missed the spans outside of a part.
+    ({ series, isSampled }, part) => (isSampled ? undefined : occupied(series, part)),
+    0,
+  );
+  const { series, isSampled } = answer;
+  const cellsIn = (found: Series[] = []) => cellsOf(found, found.filter(isFailed), range, stepOf(range));
   const total = series.flatMap(({ samples = [] }) => samples).reduce((sum, { value = 0 }) => sum + Number(value), 0);
-  const isEstimate = await isWeighted(signal);
+  const hasWeights = await isWeighted(signal);
   const whole = {
     ...cellsIn(series),
     part: partOf(asked, range),
     noun,
     axis: { field: measure },
     total: Math.round(total),
-    isEstimate,
+    isEstimate: hasWeights || isSampled,
+    hasExactFailures: !hasWeights && answer.hasExactFailures,
   };
   show?.(whole);
   const spans = whole.cells.reduce((sum, cell) => sum + cell.spans, 0);
   if (
+    isSampled ||
     spans === 0 ||
     spans > HALVED_UP_TO.spans ||
     whole.durations.length - 1 > HALVED_UP_TO.rows ||
@@ -162,7 +194,10 @@ async function histogramOf(
     .slice(1)
     .map((upTo) => `(${measure} > ${middleBelow(upTo)}ns && ${measure} <= ${Math.round(upTo)}ns)`)
     .join(' || ');
-  return { ...whole, ...halved(whole, cellsIn((await histogram(alsoWith(all, upperHalves), range)).series)) };
+  return {
+    ...whole,
+    ...halved(whole, cellsIn((await seriesOf(histogram(alsoWith(all, upperHalves)), range, signal)).series)),
+  };
 }
 
 /** The middle, on a logarithmic axis, of the bucket that ends at a power of two. */

@@ -6,6 +6,7 @@ import { isBusy } from '../../api/settled';
 import { filterOf, isWords, splitExclusion } from '../../query/conditions';
 import { calculates, stagesOf, written } from '../../query/stages';
 import { typedIn } from '../../state/chosen';
+import { leading } from '../../state/deferral';
 import { ARRIVING_SECONDS, rangeOf, type Range } from '../../state/range';
 import { rememberQuery } from '../../state/recent';
 import { useRetries } from '../../state/retry';
@@ -113,7 +114,7 @@ export function useSearch(
     }
     const own = begin();
     setState((old) => ({ ...old, running: true, cancelled: false, failure: undefined }));
-    void (async () => {
+    const load = async () => {
       try {
         const list = await listOf(view, range, limit, own.signal, (answer) => {
           if (!isCrowded(answer, view, limit)) {
@@ -133,7 +134,8 @@ export function useSearch(
           setState({ answer: {}, query, range, running: false, failure });
         }
       }
-    })();
+    };
+    leading(load());
     return () => {
       own.abort();
       work.current?.abort();

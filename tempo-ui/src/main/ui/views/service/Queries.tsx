@@ -44,7 +44,7 @@ export function Queries({ spans, calls, isLarge, range, view }: Props) {
       if (isLarge) {
         estimateReporter()();
       }
-      return { range, groups: await groupsOf(queries, 'name', range, signal, sample) };
+      return { range, groups: (await groupsOf(queries, 'name', range, signal, sample)).groups };
     },
     [queries, isSampled, sample?.hasFailures, range, view.tenant],
   );

@@ -13,7 +13,6 @@ import { narrowed, splitExclusion } from '../../query/conditions';
 import { RangeField } from '../../query/RangeField';
 import { stagesOf } from '../../query/stages';
 import { useAnswer, type Answer } from '../../state/answer';
-import { afterOthers } from '../../state/clock';
 import { useNotes } from '../../state/partial';
 import { change, linkTo, useView, type View } from '../../state/url';
 import { Measures } from '../explore/Measures';
@@ -78,11 +77,10 @@ function Content(props: PartProps) {
   const calls = useAnswer((signal) => callsOf(props, signal), [spans, range, view.tenant]);
   const query = stagesOf(view.q ?? '').spans;
   // They are looked for in all traces of the query, so that they have the same figures as on the other pages.
-  const found = useAnswer(
-    (signal) => afterOthers(() => incidentsOf(query, range, signal, { quick: true })),
-    [query, range, view.tenant],
-    { inBackground: true },
-  );
+  const found = useAnswer((signal) => incidentsOf(query, range, signal, { quick: true }), [query, range, view.tenant], {
+    inBackground: true,
+    deferred: true,
+  });
   const graph = calls.value ?? { nodes: [], edges: [] };
   const incidents = incidentsAffecting(service, graph, found.value?.incidents ?? []);
   return (

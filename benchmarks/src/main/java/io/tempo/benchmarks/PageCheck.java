@@ -103,8 +103,9 @@ final class PageCheck {
         String query = parameters.getOrDefault("q", "");
         filter = opened;
         if (path.equals("/api/metrics/query_range")
-                && query.matches(".*kind = consumer.*\\| rate\\(\\) with.*")
-                && !query.contains("failed")) {
+                && query.matches(".*kind = consumer.*\\| rate\\(\\) .*")
+                // These count only the failures, or only the largest groups.
+                && !query.matches(".*span:(outcome|operation) = .*")) {
             checkEntries(answer);
         }
         if (query.matches("(\\{\\s*})?")) {
@@ -128,11 +129,13 @@ final class PageCheck {
 
     private void checkEntries(JsonNode answer) {
         double spans = 0;
-        long from = start;
-        for (JsonNode sample : answer.at("/series/0/samples")) {
-            long to = sample.path("timestampMs").asLong() / 1000;
-            spans += sample.path("value").asDouble() * (double) (to - from);
-            from = to;
+        for (JsonNode series : answer.path("series")) {
+            long from = start;
+            for (JsonNode sample : series.path("samples")) {
+                long to = sample.path("timestampMs").asLong() / 1000;
+                spans += sample.path("value").asDouble() * (double) (to - from);
+                from = to;
+            }
         }
         compare(Sum.ENTRIES, Map.of("", (double) Math.round(spans)), Set.of());
     }

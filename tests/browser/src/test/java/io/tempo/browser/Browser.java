@@ -215,7 +215,7 @@ final class Browser implements AutoCloseable {
     void seeTranslation(String text) {
         String script =
                 "return"
-                    + " !!document.querySelector('.translation')?.textContent.includes(arguments[0])";
+                        + " !!document.querySelector('.translation')?.textContent.includes(arguments[0])";
         new WebDriverWait(driver, HANGS, Duration.ofMillis(100))
                 .withMessage(() -> "no translation with " + text + " at " + address())
                 .until(d -> (Boolean) driver.executeScript(script, text));
@@ -262,6 +262,13 @@ final class Browser implements AutoCloseable {
         new WebDriverWait(driver, HANGS, Duration.ofMillis(50))
                 .withMessage(() -> "the page is still loading: " + text())
                 .until(d -> (Boolean) driver.executeScript(IS_IDLE));
+    }
+
+    /** Waits until the page has drawn so many frames, and has run the effects that follow them. */
+    void awaitFrames(int frames) {
+        for (int i = 0; i < frames; i++) {
+            driver.executeAsyncScript("requestAnimationFrame(() => setTimeout(arguments[0]))");
+        }
     }
 
     /** As {@link #see}, once the page is ready for input. */

@@ -21,8 +21,8 @@ class EstimatesTest {
 
     /**
      * On a page with the parameter {@code lowered}, lowers the budget of requests, and multiplies
-     * the count by which a service's page decides. With {@code busy}, the map has more calls too,
-     * and a query with a limit on its scans gets the response of a sample that missed the failures.
+     * the count by which a service's page decides. With {@code busy}, the map has more calls too. A
+     * query with a limit on its scans gets the response of a sample that missed the failures.
      */
     private static final String LOWER_BUDGET =
             """
@@ -51,6 +51,8 @@ class EstimatesTest {
               };
             }
             """;
+
+    private static final String SERVE = "%7Bname=%22Serve%22%7D";
 
     private static RunningTempo tempo;
 
@@ -95,6 +97,58 @@ class EstimatesTest {
         browser.see(".summary", "30 failed of 3,000 requests");
         browser.awaitIdle();
         assertThat(browser.count(".working a")).isZero();
+    }
+
+    @Test
+    void theChartOfChangesSamplesOnlyTheSuccessesAndCanCountExactly(Browser browser) {
+        browser.open(tempo.address("/ui/?lowered=1&p=changes&q=" + SERVE));
+        browser.see(".hint", "The chart estimates the successful spans");
+        assertThat(failuresInChart(browser)).isEqualTo(30);
+        browser.awaitIdle();
+        assertThat(browser.countRequests("histogram_over_time")).isEqualTo(2);
+        assertThat(browser.count(".note")).isZero();
+
+        browser.run("requests.texts = []");
+        browser.click(".working a", "Count exactly");
+
+        browser.awaitAnswer("ns%29");
+        browser.awaitIdle();
+        assertThat(failuresInChart(browser)).isEqualTo(30);
+        assertThat(browser.see("main", "").getText()).doesNotContain("The chart estimates");
+        assertThat(browser.countRequests("scan_traces%3D300000")).isZero();
+    }
+
+    @Test
+    void searchMarksTheSpansThatItsChartHasSampled(Browser browser) {
+        browser.open(tempo.address("/ui/?lowered=1&q=" + SERVE));
+        browser.see(".summary", "about 3,000 spans match");
+        assertThat(failuresInChart(browser)).isEqualTo(30);
+    }
+
+    @Test
+    void aChartOfFailuresIsNotSampled(Browser browser) {
+        browser.open(tempo.address("/ui/?lowered=1&limit=10&q=%7Bstatus=error%7D"));
+        assertThat(browser.see(".summary", "66 spans match").getText()).doesNotContain("about 66");
+    }
+
+    @Test
+    void changesChecksWithASampleThatTheSpansFillItsRange(Browser browser) {
+        browser.open(tempo.address("/ui/?p=changes&q=" + SERVE + "&since=5m"));
+        browser.see(".heat", "");
+        browser.awaitIdle();
+
+        assertThat(browser.requests())
+                .filteredOn(
+                        address -> address.contains("count_over_time") && address.contains("Serve"))
+                .singleElement()
+                .asString()
+                .contains("scan_traces");
+    }
+
+    private static int failuresInChart(Browser browser) {
+        return browser.rows(".durations ~ .unseen tbody tr").stream()
+                .mapToInt(row -> Integer.parseInt(row.getLast()))
+                .sum();
     }
 
     @Test

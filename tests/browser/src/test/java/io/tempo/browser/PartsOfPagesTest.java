@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -127,22 +127,45 @@ class PartsOfPagesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"release()", "timers.forEach((task) => task())"})
-    void theMapAsksForIncidentsOnceItHasArrivedOrIsLate(String event, Browser browser) {
-        open(browser, "Errors", "api.map");
-        browser.see(".error-groups", "disk full");
+    @CsvSource({
+        "Map, api/map, api/incidents, release()",
+        "Map, api/map, api/incidents, fail()",
+        "Map, api/map, api/incidents, expire()",
+        "Search, /Search, api/incidents, release()",
+        "Changes, api/changes/attributes, api/requests, release()"
+    })
+    void theRestOfAPageWaitsUntilItsMainContentArrivesFailsOrIsLate(
+            String page, String content, String rest, String event, Browser browser) {
+        prepare(browser, content.replace('/', '.'));
         browser.run(
                 """
-                const later = window.setTimeout;
-                window.timers = [];
-                window.setTimeout = (task, millis) => (millis === 2000 ? -timers.push(task) : later(task, millis));
+                const deadline = new AbortController();
+                window.expire = () => deadline.abort();
+                AbortSignal.timeout = () => deadline.signal;
                 """);
-        browser.click("nav a", "Map");
-        browser.awaitAnswer("api/map");
-        assertThat(browser.countRequests("api/incidents")).isZero();
+        browser.click("nav a", page);
+        browser.awaitAnswer(content);
+        browser.awaitFrames(10);
+        assertThat(browser.countRequests(rest)).isZero();
 
         browser.run(event);
-        browser.awaitRequest("api/incidents");
+        browser.awaitRequest(rest);
+    }
+
+    @Test
+    void servicesTakesItsTotalsFromItsGroupsAndShowsThemBeforeTheExamplesOfFailures(
+            Browser browser) {
+        open(browser, "Services", "failed");
+        browser.see(".chart:nth-child(1)", "1,400 in all");
+        browser.see(".chart:nth-child(2)", "175 in all");
+        browser.see(".chart:nth-child(3)", "p99");
+        browser.see(".groups tbody .wrongs", "175 ");
+
+        browser.run("release()");
+        browser.see(".chart:nth-child(2) .example", "");
+        browser.awaitIdle();
+        // Rates and quantiles by service, the quantiles of all, and the examples of failures.
+        assertThat(browser.countRequests("consumer")).isEqualTo(4);
     }
 
     private static void assertAskedOnce(Browser browser, String... requests) {
@@ -152,9 +175,13 @@ class PartsOfPagesTest {
     }
 
     private static void open(Browser browser, String page, String held) {
+        prepare(browser, held);
+        browser.click("nav a", page);
+    }
+
+    private static void prepare(Browser browser, String held) {
         browser.open(tempo.address("/ui/?p=status&since=5m"));
         browser.awaitIdle();
         browser.run("const [now, held] = [%d, /%s/];".formatted(NOW_MILLIS, held) + HOLD);
-        browser.click("nav a", page);
     }
 }

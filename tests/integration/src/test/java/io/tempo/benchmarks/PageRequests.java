@@ -39,6 +39,8 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
                     + " resource.service.version) with (exemplars=false, sample=true)";
     private static final String SERVICE = "span:service, resource.service.name";
     private static final String QUANTILES = "quantile_over_time(duration, .5, .95, .99)";
+    private static final String SERIES = "/api/metrics/query_range?step=1&exact=true&";
+    private static final String REQUESTS = "/api/requests?shared=true&step=1&";
     private static final String INCIDENTS =
             "/api/incidents?attributes=false&quick=true&shared=true&";
     private static final String DATABASE_CALLS =
@@ -65,18 +67,32 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
                         + " | select(name, resource.service.name, status) with (details=true,"
                         + " jobs=true, excerpt=80, scan_traces=20000000)";
         JsonNode found = get(api, "/api/search?page=first&limit=" + SEARCH_LIMIT + "&", query);
-        get(api, "/api/requests?shared=true&step=1&", spans());
+        get(api, REQUESTS, spans());
         series(api, RELEASES);
         if (filter == MarketFilter.NONE) {
             get(api, INCIDENTS, "");
         } else {
-            series(
-                    api,
-                    spans()
-                            + " | histogram_over_time(duration) by (span:outcome) with"
-                            + " (exemplars=false, zeros=true)");
+            histogram(api);
         }
         require(found.path("traces").size() == SEARCH_LIMIT, "too few traces");
+    }
+
+    /** The chart of a filter's spans. After a sample, it counts the failures exactly. */
+    private void histogram(Api api) {
+        String measure =
+                " | histogram_over_time(duration) by (span:outcome) with (exemplars=false, zeros=true";
+        if (series(api, spans() + measure + smallScan() + ")").has("message")) {
+            get(api, SERIES, failed(spans()) + measure + ")");
+        }
+    }
+
+    /** The UI's hint for a sample, lowered in proportion to its budget. */
+    private String smallScan() {
+        return ", scan_traces=" + maxTraces * 3 / 10;
+    }
+
+    private static String failed(String spans) {
+        return spans.replace("}", "&& span:outcome = \"failed\" }");
     }
 
     /** With "Who is affected" of the first group. */
@@ -92,7 +108,8 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
     /** Compares the newest incident with its baseline, or else the last quarter with the rest. */
     private void changes(Api api) {
         require(get(api, "/api/changes/runs?", spans()).has("reason"), "no search for runs");
-        series(api, spans() + " | count_over_time() with (exemplars=false, sample=true)");
+        String probe = " | count_over_time() with (exemplars=false, sample=true, scan_traces=1)";
+        get(api, "/api/metrics/query_range?step=10&exact=true&", spans() + probe);
         JsonNode found = get(api, INCIDENTS + "changes=true&", spans());
         JsonNode compared = found.at("/incidents/0/compared");
         long latest = end - (end - start) / 4;
@@ -114,6 +131,11 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
         if (changes.hasNonNull("attributePlan")) {
             String plan = encode(changes.path("attributePlan").asText());
             get(api, "/api/changes/attributes?plan=" + plan + "&" + sides);
+        }
+        if (filter == MarketFilter.NONE) {
+            get(api, REQUESTS, spans());
+        } else {
+            histogram(api);
         }
     }
 
@@ -156,13 +178,11 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
                     filter.query.replace(
                             "}", "&& (" + (isLarge ? DATABASE_CALLS : calls) + ") } | ");
             String by = " by (" + SERVICE + ", span:operation";
-            // The UI's sample, lowered in proportion to its budget.
-            String sample = isLarge ? ", scan_traces=" + maxTraces * 3 / 10 : "";
+            String sample = isLarge ? smallScan() : "";
             String count = "count_over_time()" + by + ", span:outcome) with (join=false";
             requireOk(api, "query?", queries + count + sample + ")");
             if (isLarge) {
-                String failed = queries.replace("} | ", "&& span:outcome = \"failed\" } | ");
-                requireOk(api, "query?", failed + count + ")");
+                requireOk(api, "query?", failed(queries) + count + ")");
             }
             String hints = ") with (exemplars=false, join=false" + sample + ")";
             for (String measure : List.of("rate()" + by + ", span:outcome", QUANTILES + by)) {
@@ -186,26 +206,23 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
                 };
         String by = filter == MarketFilter.SERVICE ? SERVICE + ", span:operation" : SERVICE;
         String hints = " with (exemplars=false, join=false)";
-        series(api, spans + " | rate()" + hints);
         series(api, RELEASES);
-        series(api, spans + " | rate() by (" + by + ", span:outcome)" + hints);
+        JsonNode rates = series(api, spans + " | rate() by (" + by + ", span:outcome)" + hints);
         series(api, spans + " | " + QUANTILES + " by (" + by + ")" + hints);
-        // The merchant may have no failures.
-        String failed = spans.replace("}", "&& span:outcome = \"failed\" }");
-        get(
-                api,
-                "/api/metrics/query_range?step=1&exact=true&",
-                failed + " | rate() with (join=false)");
         series(api, spans + " | " + QUANTILES + " with (join=false)");
+        if (rates.findValuesAsText("stringValue").contains("failed")) {
+            series(api, failed(spans) + " | rate() with (join=false)");
+        }
     }
 
     private String spans() {
         return filter == MarketFilter.NONE ? "{ }" : filter.query;
     }
 
-    private void series(Api api, String query) {
-        JsonNode response = get(api, "/api/metrics/query_range?step=1&exact=true&", query);
+    private JsonNode series(Api api, String query) {
+        JsonNode response = get(api, SERIES, query);
         require(!response.path("series").isEmpty(), "no series for " + query);
+        return response;
     }
 
     private JsonNode get(Api api, String prefix, String query) {
