@@ -9,9 +9,11 @@ import java.io.File;
 import java.io.IOException;
 import java.io.Writer;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -31,17 +33,22 @@ final class HeadlessBrowser implements AutoCloseable {
 
     /**
      * Runs before the scripts of each page. What a page asks after a long timer is a refresh or a
-     * retry, so these do not run.
+     * retry, so these do not run. The deadline of deferred requests is an {@code AbortSignal}, and
+     * stays.
      */
     private static final String RECORD =
             """
-            const lag = Date.now() - Number(location.hash.slice(1));
+            const [clock, content = ''] = location.hash.slice(1).split('/');
+            const lag = Date.now() - Number(clock);
             Date.now = (now => () => now() - lag)(Date.now);
             window.setTimeout = (set => (task, millis) => (millis >= 1000 ? 0 : set(task, millis)))(setTimeout);
             window.setInterval = () => 0;
             window.exchanges = [];
+            window.watched = { selector: decodeURIComponent(content) };
             new MutationObserver(() => {
-              window.findingsAt ??= document.querySelector('.findings, .unchanged') ? performance.now() : undefined;
+              if (watched.selector && document.querySelector(watched.selector)) {
+                watched.shown ??= performance.now();
+              }
             }).observe(document, { childList: true, subtree: true });
             window.fetch = (fetch => (address, options) => {
               const one = { uri: new URL(address, location).href, began: performance.now(), status: 0, body: '' };
@@ -75,6 +82,7 @@ final class HeadlessBrowser implements AutoCloseable {
 
     private static final String CLICK =
             """
+            window.watched = { selector: arguments[1] };
             const button = document.querySelector(arguments[0]);
             button?.click();
             return button !== undefined;
@@ -171,25 +179,31 @@ final class HeadlessBrowser implements AutoCloseable {
         throw new IOException("chromedriver ended before it listened");
     }
 
-    /** Opens a page whose clock begins at some time, and waits until it asks nothing more. */
-    List<Exchange> open(URI page, Instant clock) throws IOException, InterruptedException {
-        post("/url", Map.of("url", page + "#" + clock.toEpochMilli()));
+    /**
+     * Opens a page whose clock begins at some time, and waits until it asks nothing more.
+     *
+     * @param content a CSS selector of the page's main content
+     */
+    List<Exchange> open(URI page, Instant clock, String content)
+            throws IOException, InterruptedException {
+        String selector = URLEncoder.encode(content, StandardCharsets.UTF_8).replace("+", "%20");
+        post("/url", Map.of("url", page + "#" + clock.toEpochMilli() + "/" + selector));
         return await();
     }
 
     /**
      * Likewise for the first button that a CSS selector finds; no exchanges if the page has none.
      */
-    List<Exchange> click(String selector) throws IOException, InterruptedException {
-        return run(CLICK, selector).asBoolean() ? await() : List.of();
+    List<Exchange> click(String button, String content) throws IOException, InterruptedException {
+        return run(CLICK, button, content).asBoolean() ? await() : List.of();
     }
 
     /**
-     * Returns the seconds since the page was opened after which it showed the findings of
-     * <i>Changes</i>, or that there are none. It looks at the document, so it suits any version.
+     * Returns when the main content of the last {@link #open} or {@link #click} appeared, in
+     * seconds since the page was opened; empty if it has not.
      */
-    OptionalDouble findingsShown() throws IOException, InterruptedException {
-        JsonNode millis = run("return window.findingsAt ?? null");
+    OptionalDouble contentShown() throws IOException, InterruptedException {
+        JsonNode millis = run("return watched.shown ?? null");
         return millis.isNumber()
                 ? OptionalDouble.of(millis.asDouble() / 1000)
                 : OptionalDouble.empty();

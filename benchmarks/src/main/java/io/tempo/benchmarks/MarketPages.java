@@ -10,11 +10,13 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.OptionalDouble;
 import java.util.function.DoubleSupplier;
 
 /**
  * Opens the pages of the server's own web UI, and prints how long each takes: from its first
- * request to its last response, and for <i>Changes</i> also until its findings are visible.
+ * request until its main content appears, and until its last response.
  *
  * @param firstSecond when the marketplace began
  * @param showsRequests whether to print every request too
@@ -32,6 +34,19 @@ record MarketPages(
     private static final String SERVICE_PAGE = "Service";
     private static final String WHO_IS_AFFECTED = "Who is affected";
 
+    /** By page, the CSS selector of its main content. */
+    private static final Map<String, String> CONTENT =
+            Map.ofEntries(
+                    Map.entry("Search", ".found li"),
+                    Map.entry("Errors", ".error-groups"),
+                    Map.entry(WHO_IS_AFFECTED, ".impact"),
+                    Map.entry("Changes", ".verdicts"),
+                    Map.entry("Explore", ".groups tbody tr"),
+                    Map.entry("Map", ".calls"),
+                    Map.entry(SERVICE_PAGE, ".groups:not(.queries) tbody tr"));
+
+    private static final String EMPTY_RESULT = ".nothing";
+
     /** Opens each page on the last few seconds, so that the server's code is compiled. */
     void warmUp() throws IOException, InterruptedException {
         try (HeadlessBrowser browser = new HeadlessBrowser()) {
@@ -47,30 +62,30 @@ record MarketPages(
      */
     int measure(long seconds) throws IOException, InterruptedException {
         int faults = 0;
-        System.out.printf("%-32s      s    CPU  requests%n", "");
+        System.out.printf("%-32s content   last    CPU  requests%n", "seconds until");
         try (HeadlessBrowser browser = new HeadlessBrowser()) {
             for (MarketFilter filter : MarketFilter.values()) {
                 for (String page : PAGES) {
                     double cpu = cpuSeconds.getAsDouble();
                     List<Exchange> opened = open(browser, page, filter, seconds);
-                    faults += report(page, filter, opened, cpu);
-                    browser.findingsShown()
-                            .ifPresent(
-                                    at ->
-                                            System.out.printf(
-                                                    "%-32s %6.2f%n",
-                                                    "  its findings", at - beginOf(opened)));
+                    faults += report(browser, page, filter, opened, cpu);
                     if (page.equals("Errors")) {
                         cpu = cpuSeconds.getAsDouble();
-                        List<Exchange> asked = browser.click(".error-groups button[aria-expanded]");
-                        faults += asked.isEmpty() ? 0 : report(WHO_IS_AFFECTED, filter, asked, cpu);
+                        List<Exchange> asked =
+                                browser.click(
+                                        ".error-groups button[aria-expanded]",
+                                        CONTENT.get(WHO_IS_AFFECTED));
+                        faults +=
+                                asked.isEmpty()
+                                        ? 0
+                                        : report(browser, WHO_IS_AFFECTED, filter, asked, cpu);
                     }
                     browser.leave();
                 }
             }
             double cpu = cpuSeconds.getAsDouble();
             List<Exchange> opened = open(browser, SERVICE_PAGE, MarketFilter.NONE, seconds);
-            faults += report(SERVICE_PAGE, MarketFilter.SERVICE, opened, cpu);
+            faults += report(browser, SERVICE_PAGE, MarketFilter.SERVICE, opened, cpu);
         }
         return faults;
     }
@@ -91,29 +106,40 @@ record MarketPages(
         }
         String query = URLEncoder.encode(filter.query, StandardCharsets.UTF_8);
         return browser.open(
-                api.address("/ui/" + view + (query.isEmpty() ? "" : "&q=" + query)), end);
+                api.address("/ui/" + view + (query.isEmpty() ? "" : "&q=" + query)),
+                end,
+                CONTENT.get(page) + ", " + EMPTY_RESULT);
     }
 
-    private static double beginOf(List<Exchange> asked) {
-        return asked.stream().mapToDouble(Exchange::began).min().orElse(0);
-    }
-
-    private int report(String page, MarketFilter filter, List<Exchange> asked, double cpuBefore) {
+    private int report(
+            HeadlessBrowser browser,
+            String page,
+            MarketFilter filter,
+            List<Exchange> asked,
+            double cpuBefore)
+            throws IOException, InterruptedException {
         double cpu = cpuSeconds.getAsDouble() - cpuBefore;
-        double began = beginOf(asked);
+        OptionalDouble shown = browser.contentShown();
+        double began = asked.stream().mapToDouble(Exchange::began).min().orElse(0);
         double ended = asked.stream().mapToDouble(Exchange::ended).max().orElse(0);
         String verdict;
         int faults = 0;
         try {
             MarketQuestions.require(!asked.isEmpty(), "the page has asked nothing");
             verdict = new PageCheck(market, filter).check(asked);
+            MarketQuestions.require(shown.isPresent(), "the main content has not appeared");
         } catch (IOException | MarketQuestions.WrongAnswerException e) {
             verdict = e.getMessage();
             faults = 1;
         }
         System.out.printf(
-                "%-32s %6.2f %6.2f  %8d  %s%n",
-                page + ", " + filter.label, ended - began, cpu, asked.size(), verdict);
+                "%-32s %7.2f %6.2f %6.2f  %8d  %s%n",
+                page + ", " + filter.label,
+                shown.orElse(Double.NaN) - began,
+                ended - began,
+                cpu,
+                asked.size(),
+                verdict);
         if (showsRequests) {
             asked.stream()
                     .sorted(Comparator.comparingDouble(Exchange::ended))
