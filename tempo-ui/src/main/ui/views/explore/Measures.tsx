@@ -1,8 +1,9 @@
-import { useEffect, useMemo } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { Incident } from '../../api/incidents';
 
 import { labelOf, occupied, type Series } from '../../api/metrics';
 import { SERVICE, type Release } from '../../api/releases';
+import { isBusy } from '../../api/settled';
 import { seriesOf } from '../../api/traffic';
 import { Chart } from '../../parts/Chart';
 import { amount } from '../../parts/format';
@@ -64,17 +65,20 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
     () => [...(value?.groups ?? [])].sort((a, b) => ORDERS[order]!(b) - ORDERS[order]!(a)),
     [value, order],
   );
-  // The examples of grouped series are rarely failures. A query for these reads only traces with errors.
+  // The examples of grouped series are rarely failures, so these need their own query. It reads all traces with errors,
+  // which a busy server is spared until the user turns to the charts.
+  const [isPointedAt, setPointedAt] = useState(false);
+  const point = () => setPointedAt(true);
   const { value: examples } = useAnswer(
     async (signal) => {
-      if (view.by || !value?.failed) {
+      if (view.by || !value?.failed || (!isPointedAt && (await isBusy()))) {
         return undefined;
       }
       const failures = `${narrowed(value.spans, FAILED)} | rate() with (${joinHint(value.spans)})`;
       const { series } = await seriesOf(failures, value.range, signal);
       return { spans: value.spans, exemplars: series?.[0]?.exemplars };
     },
-    [value, !view.by],
+    [value, !view.by, isPointedAt],
     { inBackground: true },
   );
   const exemplars = examples?.spans === value?.spans ? examples?.exemplars : undefined;
@@ -103,7 +107,7 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
       {!value && running && <Loading text="Counting …" />}
       {failure !== undefined && <Problem failure={failure} />}
       {value && (
-        <div class={running ? 'charts older' : 'charts'}>
+        <div class={running ? 'charts older' : 'charts'} onPointerEnter={point} onFocusCapture={point}>
           {view.by ? (
             <>
               <Chart title={title} series={lines('rate')} range={value.range} unit="per second" {...marks} />

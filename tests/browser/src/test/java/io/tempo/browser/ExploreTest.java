@@ -21,6 +21,7 @@ class ExploreTest {
         browser.open(tempo.address("/ui/"));
         browser.click("nav a", "Services");
         browser.see(".chart .legend", "p99");
+        browser.see(".chart:nth-child(2) .example", "");
         browser.click(".groups a", "web");
         browser.see(".service-heading", "web");
         browser.see(".groups thead", "Operation");

@@ -153,19 +153,18 @@ class PartsOfPagesTest {
     }
 
     @Test
-    void servicesTakesItsTotalsFromItsGroupsAndShowsThemBeforeTheExamplesOfFailures(
-            Browser browser) {
-        open(browser, "Services", "failed");
+    void servicesTakesItsTotalsFromItsGroupsAndLoadsExamplesOfFailuresOnDemand(Browser browser) {
+        open(browser, "Services", "nothing");
         browser.see(".chart:nth-child(1)", "1,400 in all");
         browser.see(".chart:nth-child(2)", "175 in all");
         browser.see(".chart:nth-child(3)", "p99");
         browser.see(".groups tbody .wrongs", "175 ");
-
-        browser.run("release()");
-        browser.see(".chart:nth-child(2) .example", "");
         browser.awaitIdle();
-        // Rates and quantiles by service, the quantiles of all, and the examples of failures.
-        assertThat(browser.countRequests("consumer")).isEqualTo(4);
+        // The rates and the quantiles by service, and the quantiles of all.
+        assertThat(browser.countRequests("consumer")).isEqualTo(3);
+
+        browser.point(".chart:nth-child(2)");
+        browser.see(".chart:nth-child(2) .example", "");
     }
 
     private static void assertAskedOnce(Browser browser, String... requests) {

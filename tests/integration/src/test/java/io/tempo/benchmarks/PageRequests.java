@@ -197,6 +197,7 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
         require(api.apply(uri).status() == 200, "no result for " + query);
     }
 
+    /** As on a busy server, where the examples of failures wait for the user. */
     private void explore(Api api) {
         String spans =
                 switch (filter) {
@@ -207,12 +208,9 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
         String by = filter == MarketFilter.SERVICE ? SERVICE + ", span:operation" : SERVICE;
         String hints = " with (exemplars=false, join=false)";
         series(api, RELEASES);
-        JsonNode rates = series(api, spans + " | rate() by (" + by + ", span:outcome)" + hints);
+        series(api, spans + " | rate() by (" + by + ", span:outcome)" + hints);
         series(api, spans + " | " + QUANTILES + " by (" + by + ")" + hints);
         series(api, spans + " | " + QUANTILES + " with (join=false)");
-        if (rates.findValuesAsText("stringValue").contains("failed")) {
-            series(api, failed(spans) + " | rate() with (join=false)");
-        }
     }
 
     private String spans() {
