@@ -1,6 +1,6 @@
 import { occupied, seriesOf, SMALLEST_SCAN, stepOf, withHint } from '../api/metrics';
 import type { Range } from '../state/range';
-import { conditionsOf, narrowed, operandsOf, splitExclusion } from './conditions';
+import { conditionsOf, narrowed, operandsOf, queryOf, splitExclusion, type Condition } from './conditions';
 import { stagesOf } from './stages';
 import { tokenize } from './tokens';
 
@@ -32,6 +32,12 @@ export function inTracesOf(query: string, expression: string): string {
   }
   const traces = operandsOf(spans).join(' && ');
   return hasPipe(traces) ? `${spans} | ${filter}` : `(${traces} && ${filter}) | ${filter}`;
+}
+
+/** Narrows a span filter to the traces in which any span meets a condition. A pipeline cannot be an operand of `&&`. */
+export function inTracesWith(spans: string, condition: Condition): string {
+  const filter = queryOf([condition]);
+  return hasPipe(spans) ? `(${filter} && { }) | ${spans}` : `(${spans}) && ${filter}`;
 }
 
 /** Whether a query leaves open which of a service's spans are meant. */

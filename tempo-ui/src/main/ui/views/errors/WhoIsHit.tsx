@@ -3,7 +3,7 @@ import { visible } from '../../api/values';
 import { about, count } from '../../parts/format';
 import { Warnings } from '../../parts/Parts';
 import { ShareCard, withoutScope } from '../../parts/ShareCard';
-import { queryOf } from '../../query/conditions';
+import { inTracesWith } from '../../query/spanFilters';
 import { linkTo, type View } from '../../state/url';
 import { spansOf } from './groupQuery';
 
@@ -46,7 +46,7 @@ export function WhoIsHit({ impact, view }: { impact: Impact; view: View }) {
                 ? linkTo({
                     ...spans,
                     label: `${spans.label}, with ${withoutScope(key)} ${text}`,
-                    q: `(${group.query}) && ${queryOf([{ field: key, operator: '=', value: literal }])}`,
+                    q: inTracesWith(group.query, { field: key, operator: '=', value: literal }),
                   })
                 : undefined,
             }))}

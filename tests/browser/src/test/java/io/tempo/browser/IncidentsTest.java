@@ -214,6 +214,15 @@ class IncidentsTest {
 
     @Test
     @FullSuite
+    void anAttributeOfAFilteredErrorLeadsToItsTraces(Browser browser) {
+        browser.open(lastHour + "&p=errors&q=%7Bname=%22POST%20/checkout%22%7D");
+        browser.click(".error-groups h2 button", "order_lines_qty_positive");
+        browser.click(".impact a", "globex");
+        browser.see(".found .cause", "INSERT INTO order_lines");
+    }
+
+    @Test
+    @FullSuite
     void handledErrorsDoNotLookLikeFailures(Browser browser) {
         browser.open(lastHour + "&p=errors");
         browser.click(".error-groups > .handled h2 button", "HTTP 404 from coupons.example");
