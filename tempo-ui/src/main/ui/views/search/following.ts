@@ -57,11 +57,12 @@ export function useFollowing(state: SearchState, follows: boolean, refresh: Refr
     let probedAt = Math.min(Date.now(), state.answer.traces?.[0]?.askedAt ?? Infinity);
     // Whether the last look came too late for its cursor, and found little traffic.
     let isCatchingUp = false;
+    const isCursorExpired = () => Date.now() - probedAt > CURSOR_LASTS_MILLIS;
 
     /** The start of the oldest trace that may have changed: 0 if any may have, and undefined if none has. */
     const changedSince = async ({ answer: { traces = [] }, query = '' }: SearchState) => {
       const now = Date.now();
-      const isLate = now - probedAt > CURSOR_LASTS_MILLIS;
+      const isLate = isCursorExpired();
       const second = Math.floor(now / 1000);
       const since =
         cursor && !isLate ? { cursor } : { cursor: 0, start: second - RECENT_SECONDS, end: second + RECENT_SECONDS };
@@ -92,8 +93,12 @@ export function useFollowing(state: SearchState, follows: boolean, refresh: Refr
       let isFirst = true;
       for (let took = [0, 0]; follows && !signal.aborted;) {
         const isBusy = latest.current.state.settled !== undefined;
-        // A slow query keeps the server busy for no more than a tenth of the time. A single slow response is ignored.
-        await pauseUntilIdle(Math.max(isBusy ? BUSY_EVERY_MILLIS : EVERY_MILLIS, 10 * Math.min(...took)));
+        // A rest after catching up could outlast the new cursor too, and every round would read the whole list.
+        if (!isCatchingUp || isCursorExpired()) {
+          // A slow query keeps the server busy for no more than a tenth of the time. A single slow response is ignored.
+          await pauseUntilIdle(Math.max(isBusy ? BUSY_EVERY_MILLIS : EVERY_MILLIS, 10 * Math.min(...took)));
+        }
+        isCatchingUp = false;
         if (signal.aborted) {
           return;
         }
@@ -115,10 +120,7 @@ export function useFollowing(state: SearchState, follows: boolean, refresh: Refr
         } catch {
           // The list stays as it is, and the next round tries again.
         }
-        // A long rest after catching up would outlast the new cursor too, and every round would read the whole list.
-        const millis = performance.now() - began;
-        took = [took[1]!, isCatchingUp && millis < CURSOR_LASTS_MILLIS / 2 ? 0 : millis];
-        isCatchingUp = false;
+        took = [took[1]!, performance.now() - began];
       }
     })();
     return () => control.abort();

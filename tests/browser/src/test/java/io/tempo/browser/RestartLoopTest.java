@@ -11,6 +11,8 @@ import io.opentelemetry.proto.trace.v1.Span.SpanKind;
 import io.tempo.core.testing.FullSuite;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.openqa.selenium.Keys;
 
 import java.util.List;
@@ -22,6 +24,34 @@ import java.util.function.UnaryOperator;
 class RestartLoopTest extends WithEmptyServer {
 
     private static final String NAMES = "select name from customers where id = ?";
+
+    /**
+     * Simulates the time of a page's next ten looks for new traces. The first two take three
+     * seconds each, and a reload of the list takes {@code reloadMillis}. Returns the number of
+     * looks before each reload.
+     */
+    private static final String SLOW_MOMENT =
+            """
+            const [done] = arguments;
+            const [date, uptime, plain, later] = [Date.now(), performance.now(), window.fetch, window.setTimeout];
+            const reloads = [];
+            let [passed, looks] = [0, 0];
+            Date.now = () => date + passed;
+            performance.now = () => uptime + passed;
+            window.setTimeout = (task, millis) => {
+              if (!(millis >= 2000)) return later(task, millis);
+              return looks < 10 ? later(() => { passed += millis; task(); }) : done(reloads);
+            };
+            window.fetch = (address, options) => {
+              const response = plain(address, options);
+              if (address.includes('cursor=') && ++looks <= 2) passed += 3000;
+              if (requests.texts.at(-1).includes('"page":"first"')) {
+                passed += reloadMillis;
+                reloads.push(looks);
+              }
+              return response;
+            };
+            """;
 
     private final long nowMillis = System.currentTimeMillis();
     private int traces;
@@ -158,6 +188,24 @@ class RestartLoopTest extends WithEmptyServer {
         assertThat(pages).isZero();
         assertThat(laterPages(browser)).isPositive();
         browser.see(".results > button", "104 traces of work in the background");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3_000, 9_000})
+    void anIdleListStopsReloadingAfterASlowMoment(int reloadMillis, Browser browser)
+            throws Exception {
+        run(1, 500, false);
+        run(2, 300, false);
+        browser.open(tempo.address("/ui/"));
+        browser.point(".brand");
+        browser.see(".found .runs", "job · 16 runs");
+        browser.awaitIdle();
+
+        double[] looksBeforeReloads =
+                browser.measure("const reloadMillis = " + reloadMillis + ";" + SLOW_MOMENT);
+
+        // The rest after the slow looks outlasts the cursor, so the third look needs a reload.
+        assertThat(looksBeforeReloads).endsWith(3);
     }
 
     private static long laterPages(Browser browser) {
