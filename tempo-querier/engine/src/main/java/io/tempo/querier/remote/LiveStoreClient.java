@@ -15,15 +15,13 @@ import io.tempo.core.jobs.RecentJob;
 import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.jobs.RecentJobsGrpc;
 import io.tempo.core.server.GrpcChannels;
+import io.tempo.core.tasks.RateLimitedLogger;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SplitJobException;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -44,8 +42,7 @@ import java.util.function.Supplier;
  */
 public final class LiveStoreClient implements JobRunner, AutoCloseable {
 
-    private static final Logger log = LoggerFactory.getLogger(LiveStoreClient.class);
-
+    private final RateLimitedLogger warnings = new RateLimitedLogger(LiveStoreClient.class);
     private final QuerierConfig config;
     private final BackoffConfig backoff;
     private final GrpcChannels channels;
@@ -203,7 +200,7 @@ public final class LiveStoreClient implements JobRunner, AutoCloseable {
 
     /** A live-store could not be reached, or took too long. */
     void unreachable(LiveStoreMember member, String reason) {
-        log.info("live-store {} does not answer: {}", member, reason);
+        warnings.warn(member.address(), "live-store {} does not answer: {}", member, reason);
         // It may be gone for good.
         stubs.remove(member.address());
         avoid(member);

@@ -18,8 +18,11 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import java.util.stream.IntStream;
 
 /** Queries over stored blocks and live-stores, with a job for each partition. */
@@ -111,6 +114,29 @@ final class LiveStoresTest extends LiveStoresFixture {
         assertComplete();
         a.gate.countDown();
         Eventually.value("no view is open", a.openViews::get, open -> open == 0);
+    }
+
+    @Test
+    void repeatedFailuresOfALiveStoreAreLoggedOnce() throws Exception {
+        LiveStoreClient client = client(settings("", LONG, LONG), 16 << 20);
+        List<String> messages = new CopyOnWriteArrayList<>();
+        Logger logger = Logger.getLogger(LiveStoreClient.class.getName());
+        logger.setLevel(Level.INFO);
+        logger.setFilter(record -> messages.add(record.getMessage()));
+        try {
+            for (String name : List.of("noisy-a", "noisy-b", "noisy-a", "noisy-a", "noisy-b")) {
+                client.unreachable(new LiveStoreMember(name, "", name + ":9095"), "refused");
+            }
+        } finally {
+            logger.setFilter(null);
+            logger.setLevel(null);
+        }
+
+        assertThat(messages)
+                .filteredOn(message -> message.contains("noisy-"))
+                .satisfiesExactly(
+                        first -> assertThat(first).contains("noisy-a", "refused"),
+                        second -> assertThat(second).contains("noisy-b", "refused"));
     }
 
     @Test
