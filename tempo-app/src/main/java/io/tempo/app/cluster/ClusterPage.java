@@ -18,6 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 
 /** The content of {@code /status/cluster}, as {@code docs/api/operations.md} describes it. */
 public final class ClusterPage {
@@ -50,7 +51,7 @@ public final class ClusterPage {
 
     private ObjectNode json() {
         ObjectNode page = JsonNodeFactory.instance.objectNode();
-        Optional<String> unknown = Problems.unknown(view);
+        Optional<String> unknown = unknown();
         page.put(
                 "verdict",
                 problems.isEmpty() ? unknown.map(_ -> "unknown").orElse("healthy") : "degraded");
@@ -66,7 +67,7 @@ public final class ClusterPage {
             problem.components().forEach(row.putArray("components")::add);
         }
         ArrayNode hints = page.putArray("hints");
-        Problems.hints(view)
+        ScalingHints.of(view)
                 .forEach(
                         (target, text) ->
                                 hints.addObject().put("target", target.text()).put("text", text));
@@ -99,6 +100,27 @@ public final class ClusterPage {
                         .min()
                         .orElse(0); // a local folder
         return silence > BUCKET_KNOWN_SECONDS ? "unknown" : "ok";
+    }
+
+    /** Why the verdict cannot be <i>healthy</i> even without problems. */
+    private Optional<String> unknown() {
+        if (view.isOverLimit()) {
+            return Optional.of(
+                    "Over "
+                            + ReceivedReports.MAX_INSTANCES
+                            + " instances report, and the others are left out.");
+        }
+        if (view.unknown().isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "No report has arrived since this query-frontend started from: "
+                        + view.unknown().stream()
+                                .map(Component::noun)
+                                .collect(Collectors.joining(", "))
+                        + ". They are down, run version 0.11, or lack"
+                        + " querier.frontend_worker.frontend_address with its token and TLS"
+                        + " settings.");
     }
 
     private boolean isBlamed(String component) {

@@ -1,0 +1,86 @@
+package io.tempo.app.cluster;
+
+import static io.tempo.app.cluster.InstanceTexts.detail;
+import static io.tempo.app.cluster.InstanceTexts.names;
+import static io.tempo.app.cluster.InstanceTexts.targets;
+
+import io.tempo.app.clusterpb.Symptom.Kind;
+
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * A symptom that is a problem of its own after some seconds.
+ *
+ * @param cause a format that takes the names of the instances
+ */
+record SymptomRule(Kind kind, long seconds, String cause, String effect, String nextStep) {
+
+    /** In the order in which their problems are listed. */
+    static final List<SymptomRule> ALL =
+            List.of(
+                    new SymptomRule(
+                            Kind.LOST_SPANS,
+                            0,
+                            "Lost spans were found by %s",
+                            "Some acknowledged spans will never be in results.",
+                            "See that instance's log. If Kafka deleted them, raise the topic's"
+                                    + " retention."),
+                    new SymptomRule(
+                            Kind.PENDING_DELETION,
+                            0,
+                            "Retention is about to delete many blocks, on %s",
+                            "Their traces are hidden, and will be gone for good.",
+                            "If the change of the retention or the clock is a mistake, undo it now"
+                                    + " (docs/retention.md)."),
+                    new SymptomRule(
+                            Kind.FAILING_TASK,
+                            0,
+                            "Background work fails on %s",
+                            "New spans may not be stored or found if this lasts.",
+                            "See that instance's log; the work is retried."),
+                    new SymptomRule(
+                            Kind.REFUSED_SPANS,
+                            15,
+                            "Spans were refused or discarded in the last minute by %s",
+                            "Traces are incomplete, unless their senders can retry.",
+                            "Raise the limit, or correct the sender."),
+                    new SymptomRule(
+                            Kind.LAG,
+                            60,
+                            "Reading from Kafka lags on %s",
+                            "New spans reach results or blocks late.",
+                            "Check that the partitions have leaders, then add instances or CPU."),
+                    new SymptomRule(
+                            Kind.UNSTORED_SPANS,
+                            300,
+                            "Spans wait for a block-builder on %s",
+                            "They are lost when Kafka deletes them.",
+                            "Check on /partition-ring that each partition has a block-builder."),
+                    new SymptomRule(
+                            Kind.MEMORY,
+                            600,
+                            "Recent spans fill the memory of %s",
+                            "Ingest slows down when it is full.",
+                            "Add memory or instances."),
+                    new SymptomRule(
+                            Kind.DISK,
+                            900,
+                            "The disk of %s is nearly full",
+                            "When it is full, spans are refused or the oldest are deleted.",
+                            "Enlarge it, or lower backend_worker.compaction.max_bytes."));
+
+    boolean matches(Instance one) {
+        return one.seconds(kind) >= seconds;
+    }
+
+    /** The problem of one or more instances that match. */
+    Problem problemOf(List<Instance> some) {
+        return new Problem(
+                kind.name().toLowerCase(Locale.ROOT),
+                targets(some),
+                cause.formatted(names(some)) + ": " + detail(some.getFirst(), kind) + ".",
+                effect,
+                nextStep);
+    }
+}
