@@ -2,9 +2,11 @@ package io.tempo.app;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
+import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
@@ -16,6 +18,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
+import io.tempo.querier.diagnosis.traces.FilteredTraces;
+import io.tempo.querier.facts.scan.ReadWindow;
+import io.tempo.querier.plan.FactPlan;
 import org.junit.jupiter.api.Test;
 
 import java.util.Map;
@@ -335,10 +340,18 @@ class ArchitectureTest {
                 .resideOutsideOfPackage("io.tempo.querier.diagnosis.traces")
                 .should()
                 .callMethodWhere(
-                        target(
-                                nameMatching(
-                                        "samplesBlocks|isLimited|isJoinedInQueriers|withAllErrors"
-                                                + "|onlyErrors|skipsSuccesses|sampledShare")))
+                        target(owner(assignableTo(FilteredTraces.class)))
+                                .and(target(nameMatching("isExact|readPlan"))))
+                .orShould()
+                .callMethodWhere(
+                        target(owner(assignableTo(FactPlan.class)))
+                                .and(target(nameMatching("sample.*|coverage|join|isSmall"))))
+                .orShould()
+                .callMethodWhere(
+                        target(owner(assignableTo(ReadWindow.class)))
+                                .and(target(nameMatching("content|onlyErrors|skipsSuccesses"))))
+                .orShould()
+                .callMethodWhere(target(nameMatching("limitTo|sampledShare")))
                 .check(MainClasses.ALL);
     }
 

@@ -52,7 +52,7 @@ final class ExampleSpans {
                                 HashIndex.of(
                                         unknown.stream().mapToLong(calls -> calls.request().key())),
                                 HashIndex.of(unknown.stream().mapToLong(ExampleSpans::keyOf))),
-                        filteredTraces.readPlan().rowGroups(window, true).stream()
+                        filteredTraces.reader().rowGroupsNear(window).stream()
                                 .filter(scope -> sources.contains(scope.id()))
                                 .toList(),
                         (_, answer) -> {

@@ -20,6 +20,7 @@ import io.tempo.querier.facts.ReportNumbers;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -56,11 +57,9 @@ final class SampledRequests {
         this.traces = settled.stream().filter(isRest.negate()).toList();
         this.rests = settled.stream().filter(isRest).toList();
         double stored = all.stream().mapToDouble(WeightedTrace::stored).sum();
-        if (isWhole && filteredTraces.isExact()) {
-            storedTraces = Math.round(filteredTraces.strata().traces());
-        } else {
-            storedTraces = Count.of(stored, Math.round(stored) <= all.size()).rounded();
-        }
+        OptionalLong counted =
+                isWhole ? filteredTraces.marked().exactTraces() : OptionalLong.empty();
+        storedTraces = counted.orElse(Count.of(stored, Math.round(stored) <= all.size()).rounded());
         boolean isWeighted = all.stream().anyMatch(one -> one.details().adjustedCount() > 1);
         size =
                 isWeighted

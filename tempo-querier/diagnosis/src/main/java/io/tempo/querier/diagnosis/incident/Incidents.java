@@ -17,7 +17,6 @@ import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.ReportNumbers;
 import io.tempo.querier.facts.scan.ReadWindow;
-import io.tempo.querier.plan.BlockSample;
 import io.tempo.querier.plan.IncidentLimits;
 import io.tempo.querier.plan.ReadBudget;
 import io.tempo.querier.plan.SampleLimit;
@@ -610,8 +609,7 @@ public final class Incidents {
         }
         Predicate<CountKey> needed = errorsOf(detected.fault().anomalies());
         FilteredTraces least = tracesOf(detected, filter, limit.needing(needed));
-        if (!least.filter().isEverything()
-                || least.readPlan().sample().filter(BlockSample::isPartial).isEmpty()) {
+        if (!least.marked().mayMissKnownErrors()) {
             return least;
         }
         sampled++;

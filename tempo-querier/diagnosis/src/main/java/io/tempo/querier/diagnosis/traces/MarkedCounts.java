@@ -8,6 +8,7 @@ import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.facts.Count;
 import io.tempo.querier.facts.ErrorTally;
+import io.tempo.querier.plan.BlockSample;
 
 import java.util.Collection;
 import java.util.HashMap;
@@ -137,6 +138,12 @@ public final class MarkedCounts {
     /** Returns whether a rare error or call may have occurred although the counts lack it. */
     public boolean mayLackRareEvents() throws InterruptedException {
         return !filteredTraces.withAllErrors().isExact();
+    }
+
+    /** Returns whether indexes may have counted errors that these traces lack. */
+    public boolean mayMissKnownErrors() {
+        return filteredTraces.filter().isEverything()
+                && filteredTraces.readPlan().sample().filter(BlockSample::isPartial).isPresent();
     }
 
     /** Returns whether counts over time have gaps, where no block was read. */
