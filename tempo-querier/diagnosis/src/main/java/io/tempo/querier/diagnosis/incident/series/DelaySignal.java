@@ -6,7 +6,6 @@ import io.tempo.core.index.facts.RouteSeries;
 import io.tempo.core.index.facts.SeriesKey;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -114,7 +113,10 @@ public final class DelaySignal implements Signal {
                 });
         return judged.size() == 1
                 ? judged.getFirst()
-                : new BucketLimits(judged, new HashMap<>(), new HashMap<>());
+                : new BucketLimits(
+                        judged,
+                        new RequestSums[storedBefore.length],
+                        new RequestSums[storedBefore.length]);
     }
 
     /**
@@ -151,9 +153,7 @@ public final class DelaySignal implements Signal {
      * all requests and of the slow requests are cached.
      */
     private record BucketLimits(
-            List<Judged> judged,
-            Map<Integer, RequestSums> allBefore,
-            Map<Integer, RequestSums> badBefore)
+            List<Judged> judged, RequestSums[] allBefore, RequestSums[] badBefore)
             implements Limits {
         @Override
         public RequestSums all(int from, int to) {
@@ -166,8 +166,12 @@ public final class DelaySignal implements Signal {
         }
 
         private RequestSums before(int step, boolean onlyBad) {
-            return (onlyBad ? badBefore : allBefore)
-                    .computeIfAbsent(step, _ -> sumBefore(step, onlyBad));
+            RequestSums[] known = onlyBad ? badBefore : allBefore;
+            int at = Math.clamp(step, 0, known.length - 1);
+            if (known[at] == null) {
+                known[at] = sumBefore(at, onlyBad);
+            }
+            return known[at];
         }
 
         private RequestSums sumBefore(int step, boolean onlyBad) {
