@@ -10,6 +10,8 @@ import io.tempo.querier.diagnosis.changes.ChangeReport;
 import io.tempo.querier.diagnosis.changes.Changes;
 import io.tempo.querier.diagnosis.changes.RunSearch;
 import io.tempo.querier.diagnosis.changes.Runs;
+import io.tempo.querier.job.Job;
+import io.tempo.querier.job.Scope;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,6 +19,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Which two runs of an application the server compares. */
 class RunSearchTest {
@@ -126,5 +130,29 @@ class RunSearchTest {
                                 .warnings()
                                 .getFirst())
                 .contains("too many");
+    }
+
+    @Test
+    void aBusyFilterIsRecognizedWithoutAScanOfTheWholeRange() throws Exception {
+        SpanSource source = new SpanSource();
+        for (long minute : new long[] {1000, 1300, 1900}) {
+            for (int merchant = 0; merchant < 3; merchant++) {
+                source.add(minute, 1_200, REQUEST.with("merchant", "m" + merchant));
+            }
+        }
+        Set<Scope> scanned = ConcurrentHashMap.newKeySet();
+        source.inBlocks(
+                        one ->
+                                one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()
+                                        / 100_000_000_000L)
+                .onJob(
+                        job -> {
+                            if (job instanceof Job.Scan scan) {
+                                scanned.add(scan.scope());
+                            }
+                        });
+
+        assertThat(search(source, "{ span.merchant = `m1` }").reason()).contains("too many");
+        assertThat(scanned).hasSize(1);
     }
 }

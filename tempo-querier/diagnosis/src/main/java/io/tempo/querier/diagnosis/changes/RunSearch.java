@@ -41,6 +41,9 @@ public final class RunSearch {
     /** In such a range, a filter that matches more spans is taken to exceed {@link #MAX_TRACES}. */
     private static final int MAX_SPANS = 50_000;
 
+    /** The newest part (1/n) of such a range often has enough requests to spare a scan of all. */
+    private static final int PROBE_DIVISOR = 8;
+
     private static final String ENTRIES = "(kind = server || kind = consumer)";
     private static final String OTHER_ROOTS =
             "nestedSetParent < 0 && kind != server && kind != consumer";
@@ -135,20 +138,29 @@ public final class RunSearch {
         if (traces < MAX_TRACES) {
             return false;
         }
-        // Only roots are a lower bound for the traces, since one trace can have many requests.
-        return session.isLong(filter)
-                || (traces > LARGE_RANGE_TRACES && count("", "sample=true") > MAX_SPANS)
-                || count(ENTRIES + " && nestedSetParent < 0", "join=false") >= MAX_TRACES;
+        if (session.isLong(filter)) {
+            return true;
+        }
+        long end = filter.endSeconds();
+        DiagnosisFilter newest = filter.during(end - filter.seconds() / PROBE_DIVISOR, end);
+        return (traces > LARGE_RANGE_TRACES
+                        && (hasManyRequests(newest) || count(filter, "sample=true") > MAX_SPANS))
+                || hasManyRequests(filter);
     }
 
-    /** Counts the filter's spans that meet a condition; 0 if TraceQL cannot count them. */
-    private double count(String condition, String hint) throws InterruptedException {
-        String spans = condition.isEmpty() ? filter.query() : spans(condition, "").query();
-        String query = spans + " | count_over_time() with (" + hint + ")";
+    private boolean hasManyRequests(DiagnosisFilter time) throws InterruptedException {
+        // Only roots are a lower bound for the traces, since one trace can have many requests.
+        String roots = spans(ENTRIES + " && nestedSetParent < 0", "").query();
+        return count(time.withQuery(roots), "join=false") >= MAX_TRACES;
+    }
+
+    /** Counts the spans of a filter; 0 if TraceQL cannot count them. */
+    private double count(DiagnosisFilter spans, String hint) throws InterruptedException {
+        String query = spans.query() + " | count_over_time() with (" + hint + ")";
         if (!TraceQl.isValid(query)) {
             return 0;
         }
-        return session.metrics(query, filter.instant()).series().stream()
+        return session.metrics(query, spans.instant()).series().stream()
                 .flatMapToDouble(series -> Arrays.stream(series.values()))
                 .sum();
     }
