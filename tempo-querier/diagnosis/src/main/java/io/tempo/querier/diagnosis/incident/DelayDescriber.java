@@ -7,6 +7,7 @@ import io.tempo.querier.diagnosis.changes.BadCalls;
 import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
+import io.tempo.querier.diagnosis.requests.SlowRequests;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.Count;
 

@@ -1,4 +1,4 @@
-package io.tempo.querier.diagnosis.incident;
+package io.tempo.querier.diagnosis.requests;
 
 import com.google.common.collect.Iterables;
 import com.google.common.math.LongMath;

@@ -1,9 +1,6 @@
-package io.tempo.querier.diagnosis.incident;
+package io.tempo.querier.diagnosis.incident.series;
 
 import io.tempo.core.index.facts.SeriesKey;
-import io.tempo.querier.diagnosis.incident.series.RequestSums;
-import io.tempo.querier.diagnosis.incident.series.SeriesSet;
-import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 import io.tempo.querier.plan.ReadBudget;
 
 import java.util.ArrayList;
@@ -18,14 +15,14 @@ import java.util.Set;
  * are ranked by the extra waiting time in their worst time step, and only the top ones are
  * searched. Slowdowns are ranked by extra waiting time too.
  */
-final class SlowestSeries {
+public final class SlowestSeries {
 
     private record Ranked(SeriesKey key, double addedMillis, int steps) {}
 
     private SlowestSeries() {}
 
     /** Returns the series of durations that are not to be searched; none if all can be. */
-    static Set<SeriesKey> beyondLimit(SeriesSet series) {
+    public static Set<SeriesKey> beyondLimit(SeriesSet series) {
         List<Ranked> ranked = new ArrayList<>();
         for (SeriesKey key : series.keys()) {
             if (key.kind().hasBuckets()) {
