@@ -10,7 +10,7 @@ permissions:
 
 env:
   # The last release; see RELEASING.md. Without quotes, a commit such as 17e22704 is a number.
-  PREVIOUS: '44cd1e00'
+  PREVIOUS: '0aa5cdcd'
 
 jobs:
   from-last-release:
