@@ -487,6 +487,29 @@ class MaxTracesTest {
         assertCountsAsWithoutLimit(splitAtFarSpans(source), ALL);
     }
 
+    @Test
+    void failuresStayExactBesideManyAddressesIfTheSplitTracesExceedTheMemory() throws Exception {
+        SpanSource source = new SpanSource().withRandomIds(new Random(1));
+        for (int pod = 0; pod < 300; pod++) {
+            source.add(START, 10, slowCall("web", "stock-" + word(pod), far("stock")));
+        }
+        source.add(START, 6_000, slowCall("web", "cart", far("cart")))
+                .add(START, 1, slowCall("web", "cart", far("cart").failing("full")));
+
+        withLittleMemory(
+                splitAtFarSpans(source),
+                session -> {
+                    MapBuilder map = new MapBuilder(session, ALL);
+                    map.addCalls(session.now());
+                    assertThat(map.hasExactFailures()).isTrue();
+                    assertThat(map.build().edges())
+                            .filteredOn(edge -> edge.failed() > 0)
+                            .extracting(Edge::to, Edge::failed)
+                            .containsExactly(tuple("service:cart", 1L));
+                    return null;
+                });
+    }
+
     /** Numbers in addresses would be masked. */
     private static String word(int number) {
         return "" + (char) ('g' + number / 20) + (char) ('g' + number % 20);

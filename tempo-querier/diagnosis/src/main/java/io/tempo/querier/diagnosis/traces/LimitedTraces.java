@@ -169,7 +169,9 @@ final class LimitedTraces extends FilteredTraces {
                                             JoinStrategy.Simple.IN_FRONTEND));
             stored =
                     new StoredCalls(withAllErrors())
-                            .count(new FilteredTraces(session(), filter(), sample, spec()));
+                            .count(
+                                    new FilteredTraces(session(), filter(), sample, spec()),
+                                    () -> joinFits(session(), complete));
         }
         return stored.isPresent() ? stored.get() : unlimited().calls();
     }

@@ -8,7 +8,6 @@ import io.tempo.querier.facts.CallCounts.Group;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -25,6 +24,13 @@ final class SplitCallEstimate {
     private final Map<Group, Double> inSample;
     private final CallCounts links;
     private final double scale;
+
+    /**
+     * The counts of all sources with the estimated links.
+     *
+     * @param isDoubtful whether the sample is too small to tell services from external servers
+     */
+    record Result(CallCounts calls, boolean isDoubtful) {}
 
     /** What the span of a caller tells about a call, whether or not it is answered. */
     private record CallerEnd(String caller, String address, String rpcService) {
@@ -55,13 +61,10 @@ final class SplitCallEstimate {
         this.scale = scale;
     }
 
-    /**
-     * Returns the counts of all sources with the estimated links; empty if the sample is too small
-     * to tell services from external servers. It may change {@code stored}.
-     */
-    Optional<CallCounts> complete(CallCounts stored) {
+    /** Adds the estimated links to the counts of all sources. It may change {@code stored}. */
+    Result complete(CallCounts stored) {
         if (links.groups().isEmpty()) {
-            return Optional.of(stored);
+            return new Result(stored, false);
         }
         Set<String> doubtful = callersWithBarelySampledAddresses(answered(successes(stored)));
         addLinks(stored);
@@ -69,6 +72,7 @@ final class SplitCallEstimate {
         Map<CallerEnd, Double> answered = answered(all);
         Set<Group> assigned = new HashSet<>();
         Map<CallerEnd, Double> gains = new HashMap<>();
+        boolean isDoubtful = false;
         for (Map.Entry<Group, Double> calls : all.entrySet()) {
             if (calls.getValue() <= 0 || !isUnsampledExternal(calls.getKey())) {
                 continue;
@@ -79,17 +83,18 @@ final class SplitCallEstimate {
                 assigned.add(calls.getKey());
                 gains.merge(end, calls.getValue() / answered.get(end), Double::sum);
             } else if (doubtful.contains(end.caller())) {
-                return Optional.empty();
+                isDoubtful = true;
             }
         }
-        return Optional.of(
+        return new Result(
                 stored.times(
                         group -> {
                             if (isAnswered(group) && isSuccess(group)) {
                                 return 1 + gains.getOrDefault(CallerEnd.of(group), 0.0);
                             }
                             return assigned.contains(group.unweighted()) ? 0 : 1;
-                        }));
+                        }),
+                isDoubtful);
     }
 
     /**

@@ -48,16 +48,24 @@ final class StoredCalls {
     /**
      * Returns the calls and requests; empty if all split traces must be joined after all. The
      * query-frontend must be the one to join the sample.
+     *
+     * @param canJoinAll tells whether that join fits into memory. If not, even a doubtful estimate
+     *     is returned, since a join of only some traces would lose failures
      */
-    Optional<CallCounts> count(FilteredTraces sample) throws InterruptedException {
+    Optional<CallCounts> count(FilteredTraces sample, DiagnosisSession.Part<Boolean> canJoinAll)
+            throws InterruptedException {
         CallCounts stored = countInSources();
         long kept = stored.memoryBytes();
         session.keep(kept);
         stored.add(join(failing, Shortcut.ONLY_BOUNDARY_SPANS, KeyBloomFilter.NONE).known, 1);
         Joined joined = join(sample, Shortcut.NONE, KeyBloomFilter.NONE);
         double scale = sample.selectedTraces().weightOfSplit();
-        Optional<CallCounts> calls =
+        SplitCallEstimate.Result estimate =
                 new SplitCallEstimate(joined.known, joined.rest, scale).complete(stored);
+        Optional<CallCounts> calls =
+                estimate.isDoubtful() && canJoinAll.run()
+                        ? Optional.empty()
+                        : Optional.of(estimate.calls());
         session.keep(calls.map(CallCounts::memoryBytes).orElse(0L) - kept);
         return calls;
     }
