@@ -63,7 +63,7 @@ export function SidesChart({
         onSelect={choose}
       />
       {density.isEstimate && density.hasExactFailures && (
-        <p class="hint">{`The chart estimates the successful ${noun}s from a sample.`}</p>
+        <p class="hint below-chart">{`The chart estimates the successful ${noun}s from a sample.`}</p>
       )}
     </>
   );

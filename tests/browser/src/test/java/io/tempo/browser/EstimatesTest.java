@@ -10,6 +10,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.openqa.selenium.WebElement;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -56,11 +57,16 @@ class EstimatesTest {
 
     private static RunningTempo tempo;
 
+    /** The parameters of a range that the spans fill, so a page neither fits nor moves it. */
+    private static String fixedRange;
+
     @BeforeAll
     static void send(@TempDir Path data, Browser browser) throws Exception {
         tempo = new RunningTempo(data);
         Shop shop = new Shop(1);
         long start = (System.currentTimeMillis() - 300_000) * 1_000_000;
+        long second = start / 1_000_000_000;
+        fixedRange = "&start=%d&end=%d".formatted(second - 10, second + 160);
         for (int i = 0; i < 3_000; i++) {
             Shop.Made root = shop.root("till", "Pay", start + i * 50_000_000L, 10);
             Shop.Made cart = root.call("cart", "Serve", 1, 5);
@@ -101,8 +107,9 @@ class EstimatesTest {
 
     @Test
     void theChartOfChangesSamplesOnlyTheSuccessesAndCanCountExactly(Browser browser) {
-        browser.open(tempo.address("/ui/?lowered=1&p=changes&q=" + SERVE));
-        browser.see(".hint", "The chart estimates the successful spans");
+        browser.open(tempo.address("/ui/?lowered=1&p=changes&q=" + SERVE + fixedRange));
+        WebElement hint = browser.see(".hint", "The chart estimates the successful spans");
+        assertThat(hint.getRect().getX()).as("the page's left margin").isPositive();
         assertThat(failuresInChart(browser)).isEqualTo(30);
         browser.awaitIdle();
         assertThat(browser.countRequests("histogram_over_time")).isEqualTo(2);
