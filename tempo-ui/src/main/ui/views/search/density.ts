@@ -1,4 +1,13 @@
-import { isFromSample, labelOf, occupied, SMALL_SCAN, stepOf, withHint, type Series } from '../../api/metrics';
+import {
+  isFromSample,
+  labelOf,
+  occupied,
+  SMALL_SCAN,
+  stepOf,
+  withHint,
+  type MetricsAnswer,
+  type Series,
+} from '../../api/metrics';
 import { requestsOf, type Requests } from '../../api/requests';
 import { measurable } from '../../api/server';
 import { isWeighted, seriesOf } from '../../api/traffic';
@@ -146,18 +155,22 @@ async function histogramOf(
   const maySample = noun === 'span' && testsSingleSpans(query) && !filterOf(query)?.some(isFailure) && !countsExactly();
   const reportEstimate = estimateReporter();
   const count = async (part: Range) => {
-    const answer = await seriesOf(maySample ? withHint(histogram(all), SMALL_SCAN) : histogram(all), part, signal);
-    const { series = [] } = answer;
-    if (!maySample || !isFromSample(answer)) {
-      return { series, isSampled: false, hasExactFailures: !isFromSample(answer) };
+    let answer = await seriesOf(maySample ? withHint(histogram(all), SMALL_SCAN) : histogram(all), part, signal);
+    if (maySample && isFromSample(answer)) {
+      const failures = await seriesOf(histogram(narrowed(all, FAILED)), part, signal);
+      // A step in which the sample has missed all spans would look as if all had failed.
+      const sampledSteps = new Set(stepsWithSpans(answer));
+      if (stepsWithSpans(failures).every((step) => sampledSteps.has(step))) {
+        reportEstimate();
+        return {
+          series: [...(answer.series ?? []).filter((one) => !isFailed(one)), ...(failures.series ?? [])],
+          isSampled: true,
+          hasExactFailures: !isFromSample(failures),
+        };
+      }
+      answer = await seriesOf(histogram(all), part, signal);
     }
-    reportEstimate();
-    const failures = await seriesOf(histogram(narrowed(all, FAILED)), part, signal);
-    return {
-      series: [...series.filter((one) => !isFailed(one)), ...(failures.series ?? [])],
-      isSampled: true,
-      hasExactFailures: !isFromSample(failures),
-    };
+    return { series: answer.series ?? [], isSampled: false, hasExactFailures: !isFromSample(answer) };
   };
   const { range, answer } = await fittedAnswer(
     (await measurable(asked)).range,
@@ -198,6 +211,13 @@ async function histogramOf(
     ...whole,
     ...halved(whole, cellsIn((await seriesOf(histogram(alsoWith(all, upperHalves)), range, signal)).series)),
   };
+}
+
+function stepsWithSpans({ series = [] }: MetricsAnswer): string[] {
+  return series
+    .flatMap(({ samples = [] }) => samples)
+    .filter(({ value = 0 }) => Number(value) > 0)
+    .map(({ timestampMs }) => timestampMs);
 }
 
 /** The middle, on a logarithmic axis, of the bucket that ends at a power of two. */

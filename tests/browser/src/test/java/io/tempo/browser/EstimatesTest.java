@@ -38,6 +38,9 @@ class EstimatesTest {
                 }
                 if (address.includes('scan_traces')) {
                   const { series } = await response.json();
+                  if (location.search.includes('gap')) {
+                    series.forEach((one) => one.samples?.splice(0, one.samples.length / 2));
+                  }
                   return Response.json({
                     series: series.filter((one) => !JSON.stringify(one.labels).includes('failed')),
                     message: 'Values are estimated from 1 of 9 scans of blocks: choose a shorter time to see all',
@@ -129,6 +132,15 @@ class EstimatesTest {
     void searchMarksTheSpansThatItsChartHasSampled(Browser browser) {
         browser.open(tempo.address("/ui/?lowered=1&q=" + SERVE));
         browser.see(".summary", "about 3,000 spans match");
+        assertThat(failuresInChart(browser)).isEqualTo(30);
+    }
+
+    @Test
+    void aChartIsCountedExactlyIfItsSampleHasNoSpanBesideSomeFailures(Browser browser) {
+        browser.open(tempo.address("/ui/?lowered=gap&q=" + SERVE + fixedRange));
+
+        assertThat(browser.see(".summary", "3,000 spans match").getText())
+                .doesNotContain("about 3,000 spans");
         assertThat(failuresInChart(browser)).isEqualTo(30);
     }
 
