@@ -61,14 +61,17 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
   const shown = value?.part ?? range;
   const marks = { releases: useReleases(shown).value?.filter(({ service }) => isMarked(service)), incidents };
   const order = ORDERS[view.order ?? ''] ? view.order! : 'count';
+  const grouped = useAnswer(
+    async (signal) => value && { by: value.by, range: value.range, groups: await value.groups(signal) },
+    [value],
+  );
   const groups = useMemo(
-    () => [...(value?.groups ?? [])].sort((a, b) => ORDERS[order]!(b) - ORDERS[order]!(a)),
-    [value, order],
+    () => [...(grouped.value?.groups ?? [])].sort((a, b) => ORDERS[order]!(b) - ORDERS[order]!(a)),
+    [grouped.value, order],
   );
   // The examples of grouped series are rarely failures, so these need their own query. It reads all traces with errors,
   // which a busy server is spared until the user turns to the charts.
   const [isPointedAt, setPointedAt] = useState(false);
-  const point = () => setPointedAt(true);
   const { value: examples } = useAnswer(
     async (signal) => {
       if (view.by || !value?.failed || (!isPointedAt && (await isBusy()))) {
@@ -81,6 +84,7 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
     [value, !view.by, isPointedAt],
     { inBackground: true },
   );
+  const point = () => examples || setPointedAt(true);
   const exemplars = examples?.spans === value?.spans ? examples?.exemplars : undefined;
   const [rate, failing] = useMemo(
     () => (value?.all ? [[value.rate], [{ ...value.failing, exemplars }]] : [[], []]),
@@ -101,7 +105,7 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
     groups
       .filter(({ steps, failed }) => steps.size > 0 && (failed > 0 || measure !== 'failing'))
       .slice(0, MOST_LINES)
-      .map((group) => seriesFor(group, value!.by, measure));
+      .map((group) => seriesFor(group, grouped.value!.by, measure));
   return (
     <>
       {!value && running && <Loading text="Counting …" />}
@@ -153,18 +157,11 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
       ) : (
         // After a failure, the user may choose another field.
         (value || (view.by && failure !== undefined)) && (
-          <section class={running ? 'groups older' : 'groups'}>
+          <section class={running || grouped.running ? 'groups older' : 'groups'}>
             {!isOfService && <GroupChoices view={view} by={by} of={of} range={range} />}
-            {value && groups.length > 0 && (
-              <GroupTable
-                view={view}
-                groups={groups}
-                by={value.by}
-                order={order}
-                spans={spans}
-                noun={noun}
-                range={value.range}
-              />
+            {grouped.failure !== undefined && <Problem failure={grouped.failure} part="No table" />}
+            {grouped.value && groups.length > 0 && (
+              <GroupTable {...grouped.value} view={view} groups={groups} order={order} spans={spans} noun={noun} />
             )}
           </section>
         )

@@ -1,4 +1,4 @@
-import { labelLiteral, labelOf, SMALL_SCAN, spansIn, stepOf, type Series } from '../../api/metrics';
+import { labelLiteral, labelOf, SMALL_SCAN, spansIn, stepOf, type MetricsAnswer, type Series } from '../../api/metrics';
 import { SERVICE } from '../../api/releases';
 import { seriesOf, valuesOf } from '../../api/traffic';
 import { textOf } from '../../api/values';
@@ -57,7 +57,8 @@ interface Sample {
 }
 
 export interface Grouped {
-  groups: Group[];
+  /** Waits for the quantiles, which were requested with the rates. After a failure, it requests only them again. */
+  groups(signal: AbortSignal): Promise<Group[]>;
   /** The series of `rate()` by group and outcome; undefined if they may lack some groups. */
   rates?: Series[];
 }
@@ -129,8 +130,8 @@ export async function groupsOf(
     followed = alsoWith(spans, largest.join(' || ') || 'false');
   }
 
-  const stepsOf = (measure: string) =>
-    seriesOf(`${followed} | ${measure} with (exemplars=false, ${hints})`, range, signal);
+  const stepsOf = (measure: string, until = signal) =>
+    seriesOf(`${followed} | ${measure} with (exemplars=false, ${hints})`, range, until);
   const addSteps = (series: Series, measure: keyof Step) => {
     const { steps } = groupOf(series);
     for (const { timestampMs, value } of series.samples ?? []) {
@@ -139,10 +140,11 @@ export async function groupsOf(
       step[measure] += Number(value ?? 0);
     }
   };
-  const [{ series: rates = [], message }, { series: times = [] }] = await Promise.all([
-    stepsOf(`rate() ${byOutcomeToo}`),
-    stepsOf(quantiles),
-  ]);
+  const rating = stepsOf(`rate() ${byOutcomeToo}`);
+  let timing: Promise<MetricsAnswer> | undefined = stepsOf(quantiles);
+  // Its failure is reported by `groups`, which a caller may not need.
+  timing.catch(() => {});
+  const { series: rates = [], message } = await rating;
   for (const series of rates) {
     addSteps(series, 'rate');
     if (isFailed(series)) {
@@ -152,15 +154,22 @@ export async function groupsOf(
       addCount(series, spansIn(series, range));
     }
   }
-  for (const series of times) {
-    setQuantile(series, series.overall ?? 0);
-    if (labelOf(series, 'p') !== '0.99') {
-      addSteps(series, labelOf(series, 'p') === '0.5' ? 'p50' : 'p95');
+  const groupsWith = (times: Series[]) => {
+    for (const series of times) {
+      setQuantile(series, series.overall ?? 0);
+      if (labelOf(series, 'p') !== '0.99') {
+        addSteps(series, labelOf(series, 'p') === '0.5' ? 'p50' : 'p95');
+      }
     }
-  }
-  const groups = fields[0] === FULL_SERVICE ? withShortNames(largestFirst(), by) : largestFirst();
+    const groups = fields[0] === FULL_SERVICE ? withShortNames(largestFirst(), by) : largestFirst();
+    return groups.map((group) => ({ ...group, change: changeIn(group.steps, range, stepOf(range)) }));
+  };
   return {
-    groups: groups.map((group) => ({ ...group, change: changeIn(group.steps, range, stepOf(range)) })),
+    async groups(later) {
+      const times = timing ?? stepsOf(quantiles, later);
+      timing = undefined;
+      return groupsWith((await times).series ?? []);
+    },
     rates: followed === spans && !message ? rates : undefined,
   };
 }

@@ -44,7 +44,8 @@ export function Queries({ spans, calls, isLarge, range, view }: Props) {
       if (isLarge) {
         estimateReporter()();
       }
-      return { range, groups: (await groupsOf(queries, 'name', range, signal, sample)).groups };
+      const { groups } = await groupsOf(queries, 'name', range, signal, sample);
+      return { range, groups: await groups(signal) };
     },
     [queries, isSampled, sample?.hasFailures, range, view.tenant],
   );

@@ -115,12 +115,12 @@ class FirstScreenTest {
         browser.see(".chart:nth-child(2)", "39 in all");
         browser.see(".chart:nth-child(3) .problem", "Duration: busy");
         browser.see(".groups .problem", "busy");
-        browser.see("body[data-queries='6']", "");
+        browser.see("body[data-queries='5']", "");
         browser.run("window.refused = ''");
         browser.click(".chart .problem button", "Try again");
         browser.see(".chart:nth-child(3)", "p99");
         browser.see(".groups tbody", "web");
-        browser.see("body[data-queries='9']", "");
+        browser.see("body[data-queries='7']", "");
     }
 
     @Test
