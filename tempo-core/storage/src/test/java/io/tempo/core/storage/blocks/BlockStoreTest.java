@@ -22,15 +22,19 @@ import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.RandomTraces;
+import io.tempo.core.testing.TestSpans;
 import io.tempo.core.testing.Traces;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -273,5 +277,122 @@ class BlockStoreTest {
 
         assertThatThrownBy(() -> store.mayContain(store.meta(TENANT, id), new TraceId(0, 1)))
                 .hasMessageContainingAll(key, "checksum");
+    }
+
+    @Test
+    void aCopiedBlockKeepsItsIndexAndItsFlag() throws IOException {
+        Files.writeString(folder.resolve(BlockStore.SPAN_INDEX), "index");
+        Files.writeString(folder.resolve(BlockStore.NO_COMPACT_FLAG), "");
+
+        store.copyFrom(folder, TENANT, meta.blockId(), () -> {});
+
+        assertThat(store.has(TENANT, meta.blockId(), BlockStore.SPAN_INDEX)).isTrue();
+        assertThat(store.has(TENANT, meta.blockId(), BlockStore.NO_COMPACT_FLAG)).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "data.parquet, true, false",
+        "meta.copy.json, true, false",
+        "meta.json restored, true, true",
+        "meta.json, false, true",
+        "meta.compacted.json, false, true",
+        "data.parquet meta.copy.json, false, false"
+    })
+    void onlyAFolderThatIsNoBlockInAnyStateIsLeftOver(
+            String names, boolean isLeftOver, boolean hasMeta) throws IOException {
+        UUID id = meta.blockId();
+        for (String name : names.split(" ")) {
+            objects.put(BlockStore.key(TENANT, id, name), new byte[1]);
+        }
+
+        assertThat(store.remains(TENANT, Instant.MAX).contains(id)).isEqualTo(isLeftOver);
+        assertThat(store.hasMeta(TENANT, id)).isEqualTo(hasMeta);
+    }
+
+    @Test
+    void aKeyIsOfABlockOnlyInAFolderWithTheUsualFormOfItsId() {
+        UUID id = new UUID(0xa, 0xb);
+
+        assertThat(BlockStore.blockOf("t/" + id + "/meta.json")).contains(id);
+        assertThat(BlockStore.blockOf("t/" + id + "/backup/meta.json")).isEmpty();
+        assertThat(BlockStore.blockOf("t/" + id.toString().replace('a', 'A') + "/meta.json"))
+                .isEmpty();
+    }
+
+    @Test
+    void aMetaThatWasCopiedFromAnotherTenantIsRefused() throws IOException {
+        TenantId other = new TenantId("other");
+        store.copyFrom(folder, other, meta.blockId(), () -> {});
+
+        assertThatThrownBy(() -> store.meta(other, meta.blockId()))
+                .isInstanceOf(DamagedBlockException.class)
+                .hasMessageContaining("belongs to block t/");
+    }
+
+    @Test
+    void onlyLiveBlocksStayCached() throws IOException {
+        BlockMeta live = write(new UUID(0, 1));
+        BlockMeta redacted = write(new UUID(0, 2));
+        BlockReader ofLive = store.open(live);
+        BlockReader ofRedacted = store.open(redacted);
+        store.mayContain(live, columns.traceId(0));
+        store.mayContain(redacted, columns.traceId(0));
+
+        store.retainCached((tenant, block) -> block.equals(live.blockId()));
+
+        assertThat(store.open(live)).isSameAs(ofLive);
+        assertThat(store.open(redacted)).isNotSameAs(ofRedacted);
+        operations.clear();
+        store.mayContain(live, columns.traceId(0));
+        store.mayContain(redacted, columns.traceId(0));
+        assertThat(operations).containsExactly("get t/" + redacted.blockId() + "/bloom-0");
+    }
+
+    @Test
+    void decodedColumnsStayCachedOnlyWhileTheirBlockIsLive() throws IOException {
+        BlockMeta block = write(new UUID(0, 1));
+        store.open(block).findTrace(columns.traceId(0));
+
+        store.retainCached((tenant, id) -> true);
+        assertThat(store.columns().bytes()).isPositive();
+
+        store.retainCached((tenant, id) -> false);
+        assertThat(store.columns().bytes()).isZero();
+    }
+
+    @Test
+    void aBlockThatAnotherProcessHasRewrittenIsOpenedAgain() throws IOException {
+        BlockMeta first = write(new UUID(0, 1));
+        store.open(first);
+        BlockStore other = new BlockStore(objects, 0, 0, new ColumnCache(0));
+        TestSpans spans = new TestSpans();
+        spans.begin(1, 1, 0).time(1, 1).end();
+        BlockSpec spec = BlockSpec.of(first.blockId(), TENANT.value(), BlockVersion.VPARQUET5);
+        try (BlockWriter block = other.create(spec)) {
+            block.add(SortedTraces.of(spans.columns()));
+            BlockMeta second = block.finish();
+
+            assertThat(store.open(second).findTrace(new TraceId(0, 1))).isNotNull();
+        }
+    }
+
+    @Test
+    void aBloomFilterWithoutAChecksumIsRead() throws IOException {
+        store.copyFrom(folder, TENANT, meta.blockId(), () -> {});
+        BlockMeta ofTempo =
+                BlockMetaJson.fromJsonNode(
+                        BlockMetaJson.toJsonNode(meta).remove(List.of("bloomChecksums")), "meta");
+
+        assertThat(store.mayContain(ofTempo, columns.traceId(0))).isTrue();
+    }
+
+    @Test
+    void aTenantGetsNoEmptyIndex() throws IOException {
+        store.publish(meta);
+
+        store.writeIndexesOfOwnFolders(Instant.EPOCH);
+
+        assertThatThrownBy(() -> store.readIndex(TENANT)).isInstanceOf(NoSuchObjectException.class);
     }
 }
