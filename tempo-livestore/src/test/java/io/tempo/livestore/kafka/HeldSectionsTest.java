@@ -110,6 +110,25 @@ class HeldSectionsTest {
         assertThat(HeldSections.LONGEST).isLessThan(RecentPartitions.KEPT_AT_MOST);
     }
 
+    /** As when a live-store reads a backlog: no query names the blocks of such old records. */
+    @Test
+    void aSectionOlderThanADayGoesAsSoonAsItIsInBlocks() {
+        begin(0, T0.minus(Duration.ofDays(2)));
+        begin(5, T0);
+
+        assertThat(takeOld(T0, 4)).isEmpty();
+        assertThat(takeOld(T0, 5)).containsExactly(section(0));
+    }
+
+    @Test
+    void aSectionThatWasOldWhenItWasReadGoesOnceQueriesKnowItsBlocks() {
+        begin(0, T0.minus(Duration.ofHours(1)));
+        begin(5, T0);
+
+        assertThat(takeOld(T0, 5)).isEmpty();
+        assertThat(takeOld(T0.plus(Duration.ofMinutes(10)), 5)).containsExactly(section(0));
+    }
+
     @Test
     void onlySpansThatAreInNoBlockHaveAnAge() {
         begin(0, T0);
@@ -117,5 +136,11 @@ class HeldSectionsTest {
         begin(5, T0.plusSeconds(60)); // a tick
         assertThat(held.ageFrom(0, T0.plusSeconds(90))).hasSeconds(90);
         assertThat(held.ageFrom(5, T0.plusSeconds(90))).isZero();
+    }
+
+    @Test
+    void aPartitionWithoutRecordsHoldsNothing() {
+        assertThat(takeOld(T0, 0)).isEmpty();
+        assertThat(held.firstOffset()).isEmpty();
     }
 }
