@@ -298,4 +298,30 @@ class AuthenticatorTest {
                 .hasMessageContaining("at least 16")
                 .hasMessageNotContaining("hunter2");
     }
+
+    /** Taken for no secret, it would admit every call between components. */
+    @Test
+    void anEmptyInternalTokenFileIsRefused() throws IOException {
+        Path file = Files.writeString(folder.resolve("secret"), "\n");
+
+        assertThatThrownBy(() -> InternalToken.of(config("{internal_token_file: '" + file + "'}")))
+                .hasMessageContaining("expected a secret");
+    }
+
+    @Test
+    void theInternalTokenIsOptionalAndHasOneSource() throws IOException {
+        assertThat(InternalToken.of(config("{tokens_file: tokens.yaml}")).secret()).isEmpty();
+        assertThatThrownBy(
+                        () ->
+                                InternalToken.of(
+                                        config("{internal_token: a, internal_token_file: b}")))
+                .hasMessageContaining("not both");
+    }
+
+    @Test
+    void aJwtIsAnInvalidTokenWithoutAnIssuer() throws IOException {
+        startWithFile(write("first", Instant.MAX));
+
+        assertThat(refused("a.b.c")).hasMessage("invalid token");
+    }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.nimbusds.jwt.JWTClaimsSet;
 
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.model.TenantId;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -142,6 +143,33 @@ class ClaimRulesTest {
         ClaimRules rules = rules(false, "mappings: [{claim: sub, values: [ada], roles: [read]}]");
         assertThat(rules.identity(Map.of("sub", "ada")).grants())
                 .hasToString("[roles [read] for tenants [single-tenant]]");
+    }
+
+    @Test
+    void withoutMultitenancyATokenOfOtherTenantsIsNotValidForTheSingleTenant() {
+        Identity identity = rules(false, "").identity(Map.of("tenants", "shop", "roles", "read"));
+
+        assertThat(identity.has(TenantId.SINGLE_TENANT)).isFalse();
+    }
+
+    @Test
+    void aClaimWithADottedNameComesBeforeANestedOne() {
+        Map<String, Object> claims = Map.of("a.b", "shop", "a", Map.of("b", "bank"));
+
+        assertThat(rules(true, "tenants_claim: a.b").identity(claims).tenants())
+                .containsExactly(new TenantId("shop"));
+    }
+
+    @Test
+    void theRolesOfAMappingWithTenantsDoNotApplyToThoseOfTheClaims() {
+        ClaimRules rules =
+                rules(
+                        true,
+                        "mappings: [{claim: sub, values: [ada], tenants: [bank], roles: [admin]}]");
+
+        Identity ada = rules.identity(Map.of("sub", "ada", "tenants", "shop", "roles", "read"));
+
+        assertThat(ada.in(Role.ADMIN).tenants()).containsExactly(new TenantId("bank"));
     }
 
     @Test

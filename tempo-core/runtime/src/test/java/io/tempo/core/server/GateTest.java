@@ -22,6 +22,7 @@ import io.netty.channel.Channel;
 import io.tempo.core.auth.Authenticator;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.auth.TokenSecrets;
+import io.tempo.core.config.AuthConfig;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.testing.TestIssuer;
@@ -101,8 +102,10 @@ class GateTest {
                                 config.multitenancyEnabled(),
                                 config.server().allowedHosts(),
                                 Optional.ofNullable(tokens),
-                                InternalToken.NONE,
-                                false),
+                                config.auth().isPresent()
+                                        ? InternalToken.of(config.auth().get())
+                                        : InternalToken.NONE,
+                                config.auth().map(AuthConfig::protectMetrics).orElse(false)),
                         new SimpleMeterRegistry());
         ServerBuilder builder =
                 Servers.builder(
@@ -241,6 +244,42 @@ class GateTest {
             throws IOException {
         start("{multitenancy_enabled: %s, auth: {tokens_file: FILE}}".formatted(multitenancy));
         assertThat(post(Access.OPERATOR, bearer("ops"))).startsWith(multitenancy ? "403" : "200");
+    }
+
+    @Test
+    void onlyTheInternalTokenAdmitsACallOfAComponent() throws IOException {
+        start("auth: {internal_token: '0123456789abcdef'}");
+
+        assertThat(post(Access.INTERNAL)).startsWith("401");
+        assertThat(post(Access.INTERNAL, bearer("fedcba9876543210"))).startsWith("401");
+        assertThat(post(Access.INTERNAL, bearer("0123456789abcdef"))).startsWith("200");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void metricsNeedATokenOnlyIfTheyAreProtected(boolean isProtected) throws IOException {
+        start("auth: {tokens_file: FILE, protect_metrics: %s}".formatted(isProtected));
+
+        assertThat(post(Access.METRICS)).startsWith(isProtected ? "401" : "200");
+    }
+
+    /** A sender drops its spans after a 401, and retries after a 503. */
+    @Test
+    void aTokenThatCannotBeCheckedIsATemporaryFailure() throws IOException {
+        try (TestIssuer issuer = new TestIssuer()) {
+            issuer.setDown(true);
+            start("auth: {oidc: {issuer: '%s', audience: tempo}}".formatted(issuer.url()));
+
+            assertThat(post(Access.WRITE, bearer(issuer.sign(issuer.claims())))).startsWith("503");
+        }
+    }
+
+    @Test
+    void grafanaMayNotReadAnAdminRoute() throws IOException {
+        start("{}");
+
+        assertThat(send(HttpMethod.GET, "ADMIN", "x-grafana-org-id: 1").status().code())
+                .isEqualTo(403);
     }
 
     @Test

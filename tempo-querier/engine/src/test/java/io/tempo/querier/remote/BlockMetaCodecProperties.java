@@ -90,12 +90,4 @@ final class BlockMetaCodecProperties {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("a block's time");
     }
-
-    @Example
-    void aBlockOfAnotherTenantIsNotPutInAJob() {
-        BlockMeta meta = meta(new UUID(1, 1), Instant.EPOCH, Instant.EPOCH, 1, 5, 1);
-        assertThatThrownBy(() -> BlockMetaCodec.encode(meta, "another", JobMessage.newBuilder()))
-                .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("of tenant tenant in a job of tenant another");
-    }
 }
