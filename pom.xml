@@ -26,6 +26,7 @@
     <module>tests/integration</module>
     <module>tests/browser</module>
     <module>tests/hosts</module>
+    <module>tests/mutation</module>
     <module>benchmarks</module>
   </modules>
 
@@ -431,6 +432,11 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <!-- The module tests/mutation runs PIT in place of the tests. -->
+    <profile>
+      <id>mutation</id>
+      <properties><skipTests>true</skipTests></properties>
     </profile>
     <!-- All tests append to one file, since most code is tested from other modules too. "antrun:run" makes the report from it. -->
     <profile>
