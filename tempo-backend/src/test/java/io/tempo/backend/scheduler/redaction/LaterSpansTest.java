@@ -111,6 +111,22 @@ final class LaterSpansTest {
     }
 
     @Test
+    void aRestoredInputThatWasDeletedBeforeTheRequestIsExamined() throws IOException {
+        BlockMeta merged = kit.merge(earlier);
+        redactions.withTrace.add(merged.blockId());
+        kit.lose(earlier);
+        kit.poll();
+        hide(true);
+
+        kit.lose(kit.list.blocks(TENANT).live().getFirst());
+        kit.lose(merged);
+        kit.publish(earlier);
+        redactions.run();
+
+        assertThat(redactions.examined()).containsExactly(earlier);
+    }
+
+    @Test
     void theMergeOfARestoredBlockIsExaminedAlsoAfterARestart() throws IOException {
         hide(true);
         restore(earlier);

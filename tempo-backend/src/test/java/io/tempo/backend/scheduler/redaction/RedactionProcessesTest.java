@@ -148,6 +148,21 @@ final class RedactionProcessesTest {
     }
 
     @Test
+    void anotherProcessMustRefreshItsListAgainAfterALateRewrite() throws IOException {
+        redactions.blockWithTrace();
+        redactions.submit(BY_ID);
+        runBoth();
+        kit.pass(Duration.ofSeconds(1));
+
+        redactions.blockWithTrace();
+        redactions.run();
+        assertThat(redactions.state()).isEqualTo(State.REWRITING);
+
+        runBoth();
+        assertThat(redactions.state()).isEqualTo(State.DELETING);
+    }
+
+    @Test
     void aProcessThatTurnsUpWithRecentSpansPausesACount() throws IOException {
         kit.block();
         redactions.submit(BY_ID, true);
@@ -372,6 +387,20 @@ final class RedactionProcessesTest {
         redactions.run();
         kit.recent.holders = List.of(new Holder("live-store-0", false));
 
+        redactions.runAfter(SILENCE);
+
+        assertThat(redactions.state()).isEqualTo(State.DELETING);
+    }
+
+    @Test
+    void anEarlierSilenceOfALiveStoreDoesNotCount() throws IOException {
+        kit.recent.holders = List.of(new Holder("live-store-0", false));
+        redactions.submit(BY_ID);
+        redactions.run();
+        kit.recent.holders = List.of(new Holder("live-store-0", true));
+        redactions.runAfter(SILENCE);
+
+        kit.recent.holders = List.of(new Holder("live-store-0", false));
         redactions.runAfter(SILENCE);
 
         assertThat(redactions.state()).isEqualTo(State.DELETING);

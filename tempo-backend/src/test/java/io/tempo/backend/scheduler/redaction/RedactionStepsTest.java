@@ -15,6 +15,7 @@ import io.tempo.backend.job.TraceSelector;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.redaction.Redaction.State;
 import io.tempo.backend.redaction.RedactionSelectors;
+import io.tempo.backend.scheduler.retention.ExpiredBlocks;
 import io.tempo.backend.scheduler.state.SchedulerKit;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockSpec;
@@ -157,6 +158,18 @@ final class RedactionStepsTest {
         redactions.run();
 
         assertThat(redactions.jobs).hasSize(trace == 1 ? 1 : 0);
+    }
+
+    /** It may be restored. */
+    @Test
+    void anExpiredBlockIsExamined() throws IOException {
+        BlockMeta expired = kit.markCompacted(kit.block());
+        kit.put(expired, ExpiredBlocks.MARKER, "{}");
+        redactions.submit(BY_ID);
+
+        redactions.run();
+
+        assertThat(redactions.examined()).containsExactly(expired);
     }
 
     @Test
@@ -401,6 +414,19 @@ final class RedactionStepsTest {
         redactions.runAfter(UNTIL_DUE);
         assertThat(redactions.state()).isEqualTo(State.DONE);
         assertThat(kit.hasData(late)).isFalse();
+    }
+
+    @Test
+    void theOwnCopyOfABlockThatIsRewrittenLateIsPurged() throws IOException {
+        hideATrace();
+        kit.recent.stored = 1;
+        redactions.blockWithTrace();
+        redactions.run();
+
+        redactions.runAfter(UNTIL_DUE);
+
+        assertThat(redactions.state()).isEqualTo(State.DONE);
+        assertThat(kit.recent.purged).isEqualTo(1);
     }
 
     @ParameterizedTest
