@@ -116,6 +116,8 @@ class GateTest {
         for (Access access : Access.values()) {
             builder.service("/" + access, access.apply(ECHO));
         }
+        builder.gracefulShutdownTimeout(Duration.ZERO, Duration.ZERO)
+                .connectionDrainDuration(Duration.ZERO);
         builder.childChannelPipelineCustomizer(pipeline -> lastConnection = pipeline.channel());
         server = builder.decorator(CrossOrigin.forQueries(config.queryFrontend().cors())).build();
         Servers.start(server);
