@@ -15,7 +15,8 @@ import java.util.regex.Pattern;
  */
 final class AcceptedSurvivors {
 
-    private static final Pattern CHANGES = Pattern.compile(" +((?: \\d+-(?:if|else))+): \\S.*");
+    private static final Pattern CHANGES =
+            Pattern.compile(" +((?: \\d+-(?:if|else)(?:-timeout)?)+): \\S.*");
 
     private record Entry(String place, String change) {
         static Entry of(Mutant mutant) {

@@ -61,6 +61,22 @@ record ClassGroup(
         return groups;
     }
 
+    /**
+     * Checks that the classes and methods exist. A renamed method of {@link #only} would otherwise
+     * lose its mutants unnoticed.
+     */
+    void checkNames() throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (String name : classes) {
+            text.append(Files.readString(source(name)));
+        }
+        for (String method : Stream.concat(only.stream(), except.stream()).toList()) {
+            if (text.indexOf(" " + method + "(") < 0) {
+                throw new IOException("none of %s has a method %s".formatted(classes, method));
+            }
+        }
+    }
+
     /** This group without its other classes. */
     ClassGroup limitedTo(List<String> names) {
         List<String> chosen = classes.stream().filter(names::contains).toList();

@@ -22,14 +22,17 @@ import javax.xml.parsers.ParserConfigurationException;
  *
  * @param place {@code Class.method: text of the line}
  * @param change the position of the condition at that place, from 1, and how PIT replaced it, as in
- *     {@code 2-else}
+ *     {@code 2-else}, or {@code 2-else-timeout} if its tests did not end
  * @param status as PIT reports it, such as {@code KILLED} or {@code NO_COVERAGE}
  */
 record Mutant(String place, String change, int line, String status) {
 
-    /** PIT also counts a memory error, but earlier mutants in the same JVM can cause that. */
+    /**
+     * PIT also counts a timeout and a memory error, but a paused machine or earlier mutants in the
+     * same JVM can cause these.
+     */
     boolean isKilled() {
-        return status.equals("KILLED") || status.equals("TIMED_OUT");
+        return status.equals("KILLED");
     }
 
     /** Reads the mutants of one class, nested classes included, in the order of its source. */
@@ -44,9 +47,10 @@ record Mutant(String place, String change, int line, String status) {
             String place = name + "." + method + ": " + source.get(line - 1).strip();
             String branch = text(mutation, "mutator").endsWith("_IF") ? "if" : "else";
             int position = counts.merge(branch + place, 1, Integer::sum);
-            mutants.add(
-                    new Mutant(
-                            place, position + "-" + branch, line, mutation.getAttribute("status")));
+            String status = mutation.getAttribute("status");
+            String change =
+                    position + "-" + branch + (status.equals("TIMED_OUT") ? "-timeout" : "");
+            mutants.add(new Mutant(place, change, line, status));
         }
         return mutants;
     }

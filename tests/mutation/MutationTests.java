@@ -34,6 +34,9 @@ final class MutationTests {
 
     private static List<ClassGroup> groups(List<String> names) throws IOException {
         List<ClassGroup> groups = ClassGroup.read(CLASSES);
+        for (ClassGroup group : groups) {
+            group.checkNames();
+        }
         if (names.isEmpty()) {
             return groups;
         }
@@ -83,12 +86,10 @@ final class MutationTests {
                 mutants.size(),
                 survivors.size() - gained.size(),
                 gained.size());
-        for (Mutant mutant : mutants) {
-            if (gained.contains(mutant) || mutant.status().equals("TIMED_OUT")) {
-                System.out.printf(
-                        "  %s in line %d: %s of %s%n",
-                        mutant.status(), mutant.line(), mutant.change(), mutant.place());
-            }
+        for (Mutant mutant : gained) {
+            System.out.printf(
+                    "  %s in line %d: %s of %s%n",
+                    mutant.status(), mutant.line(), mutant.change(), mutant.place());
         }
         for (String entry : accepted.unused(name, survivors)) {
             System.out.println("  accepted, but no longer a survivor: " + entry);

@@ -78,7 +78,7 @@ final class Pit {
                 "--excludedGroups=slow,full",
                 "--mutators=REMOVE_CONDITIONALS",
                 "--avoidCallsTo=org.slf4j,io.micrometer",
-                // A timeout counts as a kill, so a busy machine must not cause one.
+                // Long enough that a busy machine causes no timeout.
                 "--timeoutConst=60000",
                 "--timeoutFactor=3",
                 "--jvmArgs=" + String.join(",", TEST_JVM_OPTIONS),

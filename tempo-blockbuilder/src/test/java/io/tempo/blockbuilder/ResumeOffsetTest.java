@@ -357,6 +357,25 @@ final class ResumeOffsetTest {
         assertStoresOnly(11);
     }
 
+    /** At the next lookup of its end, the new log has grown beyond the former offset. */
+    @Test
+    void withoutTopicIdsARecreatedTopicThatOnlyAFetchNoticesIsReadFromItsStart() throws Exception {
+        kafka.reportTopicIds(false);
+        builder.write(1, 2, 3);
+        builder.commit(new OffsetAndMetadata(2));
+        SteppedBuilder.Event recreate =
+                () -> {
+                    builder.log.recreate();
+                    builder.write(11);
+                    builder.beforeCallOf("describeTopics", () -> builder.write(12, 13, 14));
+                };
+        builder.beforeCallOf("committed", () -> builder.beforeCallOf("poll", recreate));
+
+        builder.run();
+
+        assertThat(builder.storedSpans()).containsExactly(11L, 12L, 13L, 14L);
+    }
+
     /** Live-stores must keep a section until all queries know its block. */
     @Test
     void aRestartDoesNotMakeTheLastBlockCountAsKnown() throws Exception {

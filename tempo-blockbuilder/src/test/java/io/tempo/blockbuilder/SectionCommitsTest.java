@@ -11,6 +11,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tempo.core.ingest.kafka.PartitionCheckpoint;
 import io.tempo.core.ingest.kafka.SectionCommit;
+import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.DeletedBlocks;
 
@@ -194,6 +195,31 @@ final class SectionCommitsTest {
         builder.run();
 
         assertThat(written).contains(key(BlockStore.DATA));
+        assertThat(builder.storedSpans()).containsExactly(1L, 2L);
+    }
+
+    /** The other block-builder has committed its block, and has not yet deleted the flag. */
+    @Test
+    void aCommittedBlockOfAShorterSectionIsKeptAfterALongPause() throws Exception {
+        SteppedBuilder other = new SteppedBuilder();
+        other.cycle();
+        other.write(1);
+        other.run();
+        for (ObjectInfo object : other.store.objects().list(key(""))) {
+            store.objects().put(object.key(), other.store.objects().get(object.key()));
+        }
+        flagAsEndingAt(1);
+        SteppedBuilder.Event commit = () -> builder.commit(new OffsetAndMetadata(1));
+        SteppedBuilder.Event pause =
+                () -> {
+                    builder.kafka.advance(Duration.ofMinutes(1));
+                    builder.beforeCallOf(
+                            "committed", () -> builder.beforeCallOf("committed", commit));
+                };
+        builder.beforeCallOf("send", () -> builder.beforeCallOf("describeTopics", pause));
+
+        builder.run();
+
         assertThat(builder.storedSpans()).containsExactly(1L, 2L);
     }
 

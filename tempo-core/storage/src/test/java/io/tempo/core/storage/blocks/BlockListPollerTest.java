@@ -624,7 +624,7 @@ class BlockListPollerTest {
         objects.failWhen(
                 (operation, key) -> {
                     if (operation.equals("list") && key.equals("a/")) {
-                        listings.incrementAndGet();
+                        assertThat(listings.incrementAndGet()).as("listings").isLessThan(100);
                         store.markCompacted(A, put(A).blockId());
                     }
                 });
