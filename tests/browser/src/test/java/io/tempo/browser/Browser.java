@@ -215,7 +215,7 @@ final class Browser implements AutoCloseable {
     void seeTranslation(String text) {
         String script =
                 "return"
-                        + " !!document.querySelector('.translation')?.textContent.includes(arguments[0])";
+                    + " !!document.querySelector('.translation')?.textContent.includes(arguments[0])";
         new WebDriverWait(driver, HANGS, Duration.ofMillis(100))
                 .withMessage(() -> "no translation with " + text + " at " + address())
                 .until(d -> (Boolean) driver.executeScript(script, text));
