@@ -60,6 +60,11 @@ public record SourceSlice(TenantId tenant, Scope.Source source, Bounds times, Tr
         return source.block().isPresent();
     }
 
+    /** The row groups of the whole block; 1 for any other source. */
+    public int rowGroupCount() {
+        return source.block().map(BlockMeta::totalRecords).orElse(1);
+    }
+
     /** Whether it is a block whose times lie in a range of Unix seconds, with both ends. */
     public boolean isBlockWithin(long startSecond, long endSecond) {
         return isBlock()

@@ -134,7 +134,7 @@ public record FactPlan(
         List<SourceSlice> slices = new ArrayList<>();
         for (SourceSlice source :
                 SourceSizes.near(read, part, withNeighbours ? part.marginSeconds() : 0)) {
-            int groups = SourceSizes.rowGroupsOf(source);
+            int groups = source.rowGroupCount();
             // The traces with errors are so few that one job reads those of a whole block.
             if (groups <= 1 || isRowGroup(source.source()) || part.onlyErrors()) {
                 slices.add(source);
@@ -152,7 +152,7 @@ public record FactPlan(
 
     /** Returns the row group in the middle of a block. */
     public static SourceSlice middleRowGroup(SourceSlice block) {
-        int groups = SourceSizes.rowGroupsOf(block);
+        int groups = block.rowGroupCount();
         return groups <= 1 || isRowGroup(block.source())
                 ? block
                 : rowGroup(block, groups / 2, groups);

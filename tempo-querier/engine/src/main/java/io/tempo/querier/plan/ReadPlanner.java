@@ -147,7 +147,7 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
             BlockSample blocks =
                     new BlockSampler(window, sources, candidates, statistics).draw(sample, false);
             int groups =
-                    blocks.counted().stream().mapToInt(SourceSizes::rowGroupsOf).max().orElse(1);
+                    blocks.counted().stream().mapToInt(SourceSlice::rowGroupCount).max().orElse(1);
             // Every block has this share of its traces in its first row group.
             return FactPlan.of(window.withShare(groups <= 1 ? 1 : 0.9 / groups), blocks);
         }
@@ -242,7 +242,7 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
         for (SourceSlice group : FactPlan.of(time, all, NONE).spreadRowGroups(time)) {
             if (left > 0) {
                 some.add(group);
-                left -= SourceSizes.tracesOf(group) / Math.max(1, SourceSizes.rowGroupsOf(group));
+                left -= SourceSizes.tracesOf(group) / Math.max(1, group.rowGroupCount());
             }
         }
         return new FactPlan(time, some, new Coverage.Subset(Optional.empty()), NONE);

@@ -2,7 +2,6 @@ package io.tempo.querier.plan;
 
 import com.google.common.collect.Range;
 
-import io.tempo.core.block.BlockMeta;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.job.BlockSize;
 import io.tempo.querier.job.Scope;
@@ -11,7 +10,7 @@ import io.tempo.querier.job.SourceSlice;
 import java.util.List;
 
 /**
- * Estimates the traces and row groups of sources from their metadata, without reading them. Times
+ * Estimates the traces of sources from their metadata, without reading them. Times
  * are Unix seconds.
  */
 final class SourceSizes {
@@ -31,10 +30,6 @@ final class SourceSizes {
     /** As {@link #tracesOf}, but large traces count as several. */
     static double sizeOf(SourceSlice source) {
         return source.source().block().map(BlockSize::inTraces).orElse(tracesOf(source));
-    }
-
-    static int rowGroupsOf(SourceSlice source) {
-        return source.source().block().map(BlockMeta::totalRecords).orElse(1);
     }
 
     static Range<Long> secondsOf(SourceSlice source, long margin) {

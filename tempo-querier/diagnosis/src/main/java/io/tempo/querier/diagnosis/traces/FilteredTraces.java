@@ -149,6 +149,11 @@ public sealed class FilteredTraces permits LimitedTraces, SampledBlockTraces {
         return of(session, other, reader, spec);
     }
 
+    /** Returns whether the request's limit leaves out some of the traces without errors. */
+    boolean isLimited() {
+        return false;
+    }
+
     /** Returns the traces that a request without a limit would read. */
     public FilteredTraces unlimited() throws InterruptedException {
         return this;

@@ -88,6 +88,11 @@ final class LimitedTraces extends FilteredTraces {
     }
 
     @Override
+    boolean isLimited() {
+        return true;
+    }
+
+    @Override
     public FilteredTraces unlimited() throws InterruptedException {
         return readBy((_, _) -> complete, spec());
     }

@@ -118,7 +118,7 @@ public final class MarkedCounts {
      * it.
      */
     public boolean areOnlyErrorsExact(Count errors) throws InterruptedException {
-        return filteredTraces instanceof LimitedTraces
+        return filteredTraces.isLimited()
                 && !errors.isEstimate()
                 && isCertain(filteredTraces.withAllErrors());
     }
@@ -155,7 +155,7 @@ public final class MarkedCounts {
      * Returns whether the calls of a part of the range can be counted to see that some are absent.
      */
     public boolean canShowAbsence() throws InterruptedException {
-        return filteredTraces instanceof LimitedTraces || filteredTraces.isExact();
+        return filteredTraces.isLimited() || filteredTraces.isExact();
     }
 
     /** Returns whether all traces were read, and no duplicate spans were detected. */

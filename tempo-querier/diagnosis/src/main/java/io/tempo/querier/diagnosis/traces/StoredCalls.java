@@ -92,6 +92,7 @@ final class StoredCalls {
                                         isLarge(source) ? Shortcut.ONLY_ROLLUP : Shortcut.ROLLUPS),
                         plan.sources(),
                         (source, result) -> {
+                            // A block whose rollup has no calls is scanned too, and adds none.
                             if (isLarge(source) && result.calls().groups().isEmpty()) {
                                 rest.add(source);
                             }
@@ -107,7 +108,7 @@ final class StoredCalls {
     }
 
     private static boolean isLarge(SourceSlice source) {
-        return source.source().block().filter(meta -> meta.totalRecords() > 1).isPresent();
+        return source.rowGroupCount() > 1;
     }
 
     private CountSpans callsIn(ReadWindow time, Shortcut shortcut) {

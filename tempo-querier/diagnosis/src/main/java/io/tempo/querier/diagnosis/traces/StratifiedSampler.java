@@ -77,10 +77,8 @@ public final class StratifiedSampler {
                 filteredTraces,
                 filteredTraces.strata(),
                 favoured,
-                stratum ->
-                        !(filteredTraces instanceof LimitedTraces)
-                                || !StratumSizes.hasErrors(stratum));
-        if (filteredTraces instanceof LimitedTraces) {
+                stratum -> !filteredTraces.isLimited() || !StratumSizes.hasErrors(stratum));
+        if (filteredTraces.isLimited()) {
             ofErrors =
                     new StratifiedSampler(
                             filteredTraces.withAllErrors(),
