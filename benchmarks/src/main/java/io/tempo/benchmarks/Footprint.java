@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
         name = "footprint",
         description =
                 "Runs servers side by side: empty, under a light load, with their first queries,"
-                    + " and idle again. Prints their memory (proportional set size) and CPU time.")
+                        + " and idle again. Prints their memory (proportional set size) and CPU time.")
 final class Footprint implements Callable<Integer> {
 
     private static final int SAMPLE_SECONDS = 5;
@@ -48,7 +48,12 @@ final class Footprint implements Callable<Integer> {
     @Option(names = "--seconds", description = "seconds of sending")
     private int loadSeconds = 1800;
 
-    @Option(names = "--idle", description = "seconds after the queries")
+    @Option(
+            names = "--settle",
+            description = "after the queries, waits until no block is written for so many seconds")
+    private int quietSeconds = 120;
+
+    @Option(names = "--idle", description = "seconds after that")
     private int idleSeconds = 180;
 
     /** A running server, and its starts. */
@@ -119,6 +124,8 @@ final class Footprint implements Callable<Integer> {
         String blockCounts = BucketFiles.blockCounts(side.blocks);
 
         double searchSeconds = query(side.api, start, sent.spans());
+        BucketFiles.awaitQuiet(server::cpuSeconds, side.blocks, quietSeconds);
+        String settledCounts = BucketFiles.blockCounts(side.blocks);
         cpu = server.cpuSeconds();
         long idle = medianOfSecondHalf(server, idleSeconds);
         return """
@@ -126,6 +133,8 @@ final class Footprint implements Callable<Integer> {
           MiB: %d empty, %d under load, %d idle again
           share of a core: %.1f%% in the first %d s of load, %.1f%% in the rest, %.1f%% idle
           after the load, %s
+          before the idle time, %s
+          after it, %s
           first search: %.2f s
         """
                 .formatted(
@@ -140,6 +149,8 @@ final class Footprint implements Callable<Integer> {
                         100 * loadShare,
                         100 * (server.cpuSeconds() - cpu) / idleSeconds,
                         blockCounts,
+                        settledCounts,
+                        BucketFiles.blockCounts(side.blocks),
                         searchSeconds);
     }
 

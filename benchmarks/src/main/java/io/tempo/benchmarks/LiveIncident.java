@@ -68,6 +68,14 @@ final class LiveIncident implements Callable<Integer> {
             description = "when to query the last 15 minutes and, after an hour, the last hour too")
     private List<Integer> minutes = List.of(15);
 
+    @Option(
+            names = "--until",
+            paramLabel = "MINUTE",
+            description =
+                    "keeps sending after the queries, so that a second server is queried under the"
+                            + " same load")
+    private int lastMinute;
+
     @Option(names = "--folder", description = "folder that keeps the bucket and the server's log")
     private Optional<Path> kept = Optional.empty();
 
@@ -312,6 +320,7 @@ final class LiveIncident implements Callable<Integer> {
                 }
             }
         }
+        sender.awaitSent(first + lastMinute * 60L);
         sending = false;
         sent.get();
         periods.report("last exports");
