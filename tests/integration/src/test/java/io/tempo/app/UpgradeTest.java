@@ -2,6 +2,8 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.facts.FactsPart;
@@ -49,8 +51,8 @@ import java.util.stream.Stream;
 
 /**
  * Replaces the processes of the previous release one at a time, over a bucket and while 1,000 spans
- * a second arrive, an alert fires, and redactions are in progress. With {@code -Dupgrade.back=true}
- * it then goes back. A step of {@code RELEASING.md}.
+ * a second arrive, an alert fires, redactions are in progress, and a retention rule drops traces.
+ * With {@code -Dupgrade.back=true} it then goes back. A step of {@code RELEASING.md}.
  */
 @EnabledIfSystemProperty(named = "upgrade.from", matches = ".+")
 @Timeout(3600)
@@ -59,8 +61,9 @@ final class UpgradeTest {
     private static final int PAUSE_MILLIS = 90;
     private static final int CONNECTIONS = 16;
 
-    /** Lets redactions finish within the test. */
-    private static final String SHORT_RETENTION = "compaction: {compacted_block_retention: 1m}";
+    /** Lets redactions finish, and the retention rule apply, within the test. */
+    private static final String SHORT_RETENTION =
+            "compaction: {compacted_block_retention: 1m, bulk_delete_delay: 1m}";
 
     private final String previousJar = System.getProperty("upgrade.from");
     private final String newJar =
@@ -79,6 +82,7 @@ final class UpgradeTest {
     private String bucket;
     private FiringAlert alert;
     private OpenRedactions redactions;
+    private RetentionRule rule;
     private volatile boolean sending;
 
     @BeforeEach
@@ -162,13 +166,22 @@ final class UpgradeTest {
         // These spans come after the first blocks, so that no redaction rewrites those.
         Consumer<byte[]> sender = request -> push(receivers, request);
         redactions = new OpenRedactions(2 * members.size(), frontend.client, sender);
+        rule = new RetentionRule(frontend.client, sender);
+        Eventually.until("the rule's traces have arrived", rule::haveArrived);
         alert.raise(sender);
+        rule.awaitFirstExpired();
 
         FutureTask<Void> load = startLoad(receivers);
         for (Member member : members) {
             replace(member, newJar, frontend);
         }
         sending = false;
+        Eventually.passes(
+                "all instances report their status",
+                () ->
+                        assertThat(frontend.client.json("/status/cluster").path("instances"))
+                                .filteredOn(one -> one.path("state").asText().equals("ready"))
+                                .hasSameSizeAs(members));
         // On a busy machine this takes longer than Eventually waits.
         List<Boolean> current;
         do {
@@ -178,6 +191,7 @@ final class UpgradeTest {
             sent.getFirst().checkPages(frontend.client);
             System.out.println("the pages are right; indexes are current: " + current);
         } while (current.isEmpty() || current.contains(false));
+        rule.awaitAllExpired();
         finish(load, frontend);
         for (SplitOrders orders : sent) {
             orders.checkPages(frontend.client);
@@ -213,6 +227,7 @@ final class UpgradeTest {
                     && !member.target.equals("querier")
                     && !replacement.isDone()) {
                 sent.getFirst().checkPages(frontend.client);
+                checkStatus(jar, frontend);
                 checks++;
                 Thread.sleep(1_000);
             }
@@ -223,8 +238,34 @@ final class UpgradeTest {
         sent.getFirst().checkPages(frontend.client);
         alert.checkContinued();
         System.out.printf(
-                "the pages are right after %s, and %d times meanwhile; the redactions are %s%n",
-                member.home.getFileName(), checks, redactions.check());
+                "the pages are right after %s, and %d times meanwhile; the redactions are %s;"
+                        + " expired are %s; the cluster is %s%n",
+                member.home.getFileName(),
+                checks,
+                redactions.check(),
+                rule.check(),
+                checkStatus(jar, frontend));
+    }
+
+    /**
+     * Checks that an upgrade shows no instance as lost, and returns the verdict. After a downgrade
+     * to 0.11, which sends no reports, a component is missing; see {@code docs/status.md}.
+     */
+    private String checkStatus(String jar, Member frontend)
+            throws IOException, InterruptedException {
+        if (!jar.equals(newJar) || !frontend.jar.equals(newJar)) {
+            return "not checked";
+        }
+        JsonNode status = frontend.client.json("/status/cluster");
+        assertThat(status.path("problems").findValuesAsText("kind"))
+                .as("%s", status)
+                .doesNotContain("lost", "missing", "crashing");
+        assertThat(status.path("instances").findValuesAsText("state"))
+                .as("%s", status)
+                .doesNotContain("lost");
+        return status.path("verdict").asText()
+                + " "
+                + status.path("problems").findValuesAsText("kind");
     }
 
     private FutureTask<Void> startLoad(List<Member> receivers) throws InterruptedException {
@@ -248,6 +289,7 @@ final class UpgradeTest {
         load.get();
         redactions.awaitDone();
         Eventually.passes("all spans have arrived", () -> checkSpans(frontend));
+        rule.check();
         alert.checkContinued();
     }
 
@@ -346,6 +388,7 @@ final class UpgradeTest {
         private final int otlp = FixedPorts.next();
         private final TempoClient client = new TempoClient(http, otlp);
         private volatile ChildJvm process;
+        private volatile String jar;
 
         Member(String target, String name) throws IOException {
             this.target = target;
@@ -365,10 +408,10 @@ final class UpgradeTest {
                       shutdown_marker_dir: HOME/markers
                       readiness_target_lag: 10s
                       complete_block_timeout: 1m
-                    backend_scheduler: {maintenance_interval: 10s}
+                    backend_scheduler: {maintenance_interval: 10s, provider: {retention: {interval: 10s}}}
                     alertmanager: {url: "%s"}
                     storage: {trace: {backend: s3, blocklist_poll: 10s, s3: %s}}
-                    %s
+                    overrides: {defaults: {ingestion: {max_traces_per_user: 0}, compaction: %s}}
                     %s
                     """
                             .formatted(
@@ -377,7 +420,7 @@ final class UpgradeTest {
                                     otlp,
                                     alert.alertmanagerUrl(),
                                     S3TestServer.yaml(s3.port(), bucket),
-                                    SplitOrders.LIMITS,
+                                    RetentionRule.YAML,
                                     more);
             Files.writeString(
                     home.resolve("tempo.yaml"),
@@ -386,6 +429,7 @@ final class UpgradeTest {
         }
 
         void start(String jar) {
+            this.jar = jar;
             process =
                     ChildJvm.of(
                                     Main.class,
