@@ -10,8 +10,8 @@ import io.tempo.querier.job.SourceSlice;
 import java.util.List;
 
 /**
- * Estimates the traces of sources from their metadata, without reading them. Times
- * are Unix seconds.
+ * Estimates the traces of sources from their metadata, without reading them. Times are Unix
+ * seconds.
  */
 final class SourceSizes {
 
