@@ -253,6 +253,10 @@ final class ReleaseStoresTest {
         return releasesSince("0.11");
     }
 
+    static Stream<String> releasesSince012() throws IOException {
+        return releasesSince("0.12");
+    }
+
     private static Stream<String> releasesSince(String first) throws IOException {
         return releases().stream()
                 .filter(release -> Version.parse(release).compareTo(Version.parse(first)) >= 0);
@@ -306,6 +310,17 @@ final class ReleaseStoresTest {
                                     .findValues("roots"))
                     .flatMap(roots -> roots.findValuesAsText("operation"))
                     .containsExactlyInAnyOrder("mutation Pay", "shop.Flags/Watch");
+        }
+    }
+
+    /** Without the epoch, a block-builder would not notice that Kafka has lost records. */
+    @ParameterizedTest
+    @MethodSource("releasesSince012")
+    void aCheckpointKeepsItsLeaderEpoch(String release) throws Exception {
+        unpack(release);
+        try (var objects = new LocalObjectStore(folder.resolve("kafka/store"))) {
+            assertThat(PartitionCheckpoint.read(objects, "released", 0).orElseThrow().leaderEpoch())
+                    .contains(0);
         }
     }
 
