@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
         name = "footprint",
         description =
                 "Runs servers side by side: empty, under a light load, with their first queries,"
-                        + " and idle again. Prints their memory (proportional set size) and CPU time.")
+                    + " and idle again. Prints their memory (proportional set size) and CPU time.")
 final class Footprint implements Callable<Integer> {
 
     private static final int SAMPLE_SECONDS = 5;
