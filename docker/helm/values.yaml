@@ -44,7 +44,7 @@ persistence:
   size: 20Gi
   storageClass: ""
 
-# Settings of every workload. The heap is 60% of the memory (half below 640Mi); docs/deployment.md has the sizing.
+# Settings of every workload. The heap is 60% of the memory (half below 640Mi); see docs/deployment.md#sizing.
 defaults:
   replicas: 1
   # If true, the chart does not set replicas, so that an upgrade does not undo the work of your autoscaler.
