@@ -51,7 +51,7 @@ final class Footprint implements Callable<Integer> {
     @Option(
             names = "--settle",
             description = "after the queries, waits until no block is written for so many seconds")
-    private int quietSeconds = 120;
+    private int quietSeconds = 400;
 
     @Option(names = "--idle", description = "seconds after that")
     private int idleSeconds = 180;
