@@ -151,17 +151,28 @@ class EstimatesTest {
     }
 
     @Test
-    void changesChecksWithASampleThatTheSpansFillItsRange(Browser browser) {
-        browser.open(tempo.address("/ui/?p=changes&q=" + SERVE + "&since=5m"));
-        browser.see(".heat", "");
-        browser.awaitIdle();
+    void changesChecksWithASampleThatTheSpansFillItsRange(@TempDir Path data, Browser browser)
+            throws Exception {
+        // Only a relative range is checked. It moves past the few minutes of the class's spans
+        // while the other tests run, so this test has an hour of its own.
+        Shop shop = new Shop(2);
+        long now = System.currentTimeMillis() * 1_000_000;
+        for (int minutes = 1; minutes < 60; minutes++) {
+            shop.root("cart", "Serve", now - minutes * 60_000_000_000L, 10).finish();
+        }
+        try (RunningTempo filled = new RunningTempo(data)) {
+            filled.send(shop.request());
+            try (var _ = browser.visit(filled.address("/ui/?p=changes&since=1h&q=" + SERVE))) {
+                browser.see(".heat", "");
 
-        assertThat(browser.requests())
-                .filteredOn(
-                        address -> address.contains("count_over_time") && address.contains("Serve"))
-                .singleElement()
-                .asString()
-                .contains("scan_traces");
+                assertThat(browser.requests())
+                        .filteredOn(address -> address.contains("count_over_time"))
+                        .filteredOn(address -> address.contains("Serve"))
+                        .singleElement()
+                        .asString()
+                        .contains("scan_traces");
+            }
+        }
     }
 
     private static int failuresInChart(Browser browser) {
