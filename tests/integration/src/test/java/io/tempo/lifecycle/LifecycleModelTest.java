@@ -14,6 +14,7 @@ import static io.tempo.lifecycle.Mechanism.FINISHED_REDACTIONS;
 import static io.tempo.lifecycle.Mechanism.GROUPS_WITH_SUMS;
 import static io.tempo.lifecycle.Mechanism.LOG_FOLDER_RECREATED;
 import static io.tempo.lifecycle.Mechanism.LOG_TAKEOVER;
+import static io.tempo.lifecycle.Mechanism.LOOKUP_OF_RECORD_WITHOUT_SPAN;
 import static io.tempo.lifecycle.Mechanism.LOST_BLOCK_NOTICED;
 import static io.tempo.lifecycle.Mechanism.MERGED_BLOCKS;
 import static io.tempo.lifecycle.Mechanism.MERGES_WITHIN_HASH_RANGES;
@@ -39,6 +40,7 @@ import static io.tempo.lifecycle.Mechanism.UNDELETABLE_BLOCK;
 import static io.tempo.lifecycle.Mechanism.VALUES_IN_BLOCK_INDEXES;
 import static io.tempo.lifecycle.Mechanism.VALUES_IN_DAY_FILES;
 import static io.tempo.lifecycle.Mechanism.WAIT_FOR_LIVE_STORE;
+import static io.tempo.lifecycle.Mechanism.WAIT_FOR_REPLICA;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
@@ -438,6 +440,28 @@ class LifecycleModelTest {
         check(
                 "FOLDER,280114036,PUSH_WITH_WRONG_TIME:166,SET_CLOCK_AHEAD:954,PUSH:506,"
                         + "CHECK_AT_REST:71");
+    }
+
+    @Test
+    @FullSuite
+    void redactionByQueryFindsTheTracesOfALongPausedReplica() throws IOException {
+        check(
+                "REPLICAS,660314542,FAIL_REPLICA:767,PUSH:584,QUERY:909,PRODUCE:237,"
+                        + "CHECK_AT_REST:708,PUSH:465,QUERY:133,MISTYPE_POLICY:116,"
+                        + "FAIL_REPLICA:827,REDACT_BY_ID:159,QUERY:216,ADD_OR_REMOVE_REPLICA:939,"
+                        + "CHANGE_POLICY:214,QUERY:747,CHECK_AT_REST:251,PUSH:884,"
+                        + "CHANGE_POLICY:322,REDACT_BY_ID:477,PAUSE_REPLICA:92,PUSH:259,"
+                        + "REDACT_LOGGING_SERVICE:945,PAUSE_REPLICA:40,CHECK_AT_REST:295",
+                WAIT_FOR_REPLICA,
+                REDACTED_LOG_RECORDS);
+    }
+
+    @Test
+    @FullSuite
+    void recordBeforeItsSpanIsKeptWhileAClockIsBehind() throws IOException {
+        check(
+                "MONOLITHIC,660314640,PUSH:442,SET_CLOCK_BACK:708,PUSH:694,QUERY:240,CHECK_AT_REST",
+                LOOKUP_OF_RECORD_WITHOUT_SPAN);
     }
 
     // ---- runs by hand ----

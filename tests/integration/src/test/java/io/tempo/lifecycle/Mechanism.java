@@ -22,6 +22,7 @@ enum Mechanism {
     REFUSED_REQUESTS,
     REFUSED_BY_THE_ONLY_STALLED_LOG,
     SPAN_AT_END_OF_RANGE,
+    LOOKUP_OF_RECORD_WITHOUT_SPAN,
 
     // Events note these.
     RETRY_AFTER_RESTART,
@@ -47,6 +48,7 @@ enum Mechanism {
     LOG_FOLDER_RECREATED("was deleted, and has been created again"),
     STORE_MISSED("is not the store that this server has used"),
     WAIT_FOR_LIVE_STORE("has not deleted its copies"),
+    WAIT_FOR_REPLICA("has not flushed its recent spans"),
     RESUMED_AT_TRUNCATION("where the log was truncated"),
     RESUMED_WITHOUT_EPOCH("No leader epoch tells"),
     LOG_TAKEOVER("taking over the log of");

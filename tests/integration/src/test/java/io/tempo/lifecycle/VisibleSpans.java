@@ -73,7 +73,13 @@ final class VisibleSpans {
         Map<ModelTrace, Response> lookups = new HashMap<>();
         for (ModelSpan span : all) {
             if (span.state != State.UNSENT && span.start.isAfter(now)) {
-                Response trace = lookups.computeIfAbsent(span.trace, t -> queries.lookUp(t));
+                // By default, a lookup omits a record whose span has not arrived.
+                Response trace =
+                        lookups.computeIfAbsent(
+                                span.trace, t -> queries.lookUp(t, "log_records", "spans"));
+                model.coverage.addIf(
+                        span.isLogRecord && span.parent.state == State.UNSENT,
+                        Mechanism.LOOKUP_OF_RECORD_WITHOUT_SPAN);
                 counts.put(span.value, trace.body().contains(span.value) ? 1.0 : 0);
                 // A lookup also reads the blocks that have just expired.
                 if (!oracle.mustBeVisible(span)) {

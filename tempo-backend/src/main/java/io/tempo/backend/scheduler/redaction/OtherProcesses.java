@@ -87,7 +87,8 @@ public final class OtherProcesses {
 
     private boolean isSilent(String name, JsonNode entry) {
         Seen seen = awaited.get(name);
-        if (seen == null || !seen.entry().equals(entry)) {
+        // A missing replica returns or is removed. Without its spans, a query would miss traces.
+        if (seen == null || !seen.entry().equals(entry) || context.recent().awaitsTakeover()) {
             awaited.put(name, new Seen(entry, context.clocks().nanos()));
             return false;
         }

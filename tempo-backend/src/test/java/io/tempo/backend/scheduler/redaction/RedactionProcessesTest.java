@@ -253,6 +253,23 @@ final class RedactionProcessesTest {
         assertThat(waitingFor()).startsWith("process b (incarnation");
     }
 
+    @Test
+    void aMissingMemberIsAwaitedAndHasTimeToReportWhenItIsBack() throws IOException {
+        knowMembers(true, join("b", true));
+        redactions.submit(BY_ID);
+        redactions.run();
+
+        kit.recent.awaitsTakeover = true;
+        redactions.runAfter(SILENCE);
+        kit.recent.awaitsTakeover = false;
+        redactions.run();
+        assertThat(waitingFor()).endsWith("has not flushed its recent spans");
+
+        runBoth();
+        assertThat(redactions.state()).isEqualTo(State.DONE);
+        assertThat(warning()).isNull();
+    }
+
     @ParameterizedTest
     @CsvSource({"b, false, false", "a, true, false", "b, true, true"})
     void aFormerMemberIsNamedOnlyIfItsSpansAreOnADiskThatNoMemberHas(
