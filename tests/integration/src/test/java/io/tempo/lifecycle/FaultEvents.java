@@ -31,6 +31,7 @@ final class FaultEvents {
     private Optional<Disk.Snapshot> snapshot = Optional.empty();
     private int partitions = 4;
     private boolean hasHiddenTopicIds;
+    private boolean mayHaveLostTicks;
 
     FaultEvents(Model model) {
         this.model = model;
@@ -201,11 +202,15 @@ final class FaultEvents {
 
     // ---- Kafka ----
 
-    /** Traces that are under way at such a change may be evaluated in parts. */
-    void changePartitions() {
+    /** Traces that are under way at a change of their partition may be evaluated in parts. */
+    private void finishTraces() {
         model.senders.sendLateSpansBefore(Instant.MAX);
         model.senders.retryNoEarlierRequest();
         model.topic.awaitConsumed();
+    }
+
+    void changePartitions() {
+        finishTraces();
         if (partitions < 8 && model.random.nextBoolean()) {
             NewPartitions more = NewPartitions.increaseTo(++partitions);
             Futures.getUnchecked(
@@ -244,6 +249,7 @@ final class FaultEvents {
             builders.forEach(model.deployment::kill);
         }
         kafka.losePower(flushed, losesCommits);
+        mayHaveLostTicks = true;
         if (hasEpochs) {
             model.senders.send(model.senders.newRequests(TENANT, model.pick(List.of(1, 12, 30))));
         } else {
@@ -256,6 +262,21 @@ final class FaultEvents {
         model.run(4);
         model.senders.push();
         model.query(TENANT, false).checkSome(2);
+    }
+
+    /**
+     * A live-store keeps a section whose closing tick was truncated until the partition's next
+     * record, and a redaction waits for that. So this sends enough traces to reach all partitions.
+     */
+    void endTruncatedSections() {
+        if (mayHaveLostTicks) {
+            mayHaveLostTicks = false;
+            finishTraces();
+            model.setShardSize(0);
+            model.run(3);
+            model.senders.send(model.senders.newRequests(TENANT, 10 * partitions));
+            model.coverage.add(Mechanism.LONG_REDACTION_AFTER_TRUNCATION);
+        }
     }
 
     private List<String> names(String target) {

@@ -14,6 +14,7 @@ import static io.tempo.lifecycle.Mechanism.FINISHED_REDACTIONS;
 import static io.tempo.lifecycle.Mechanism.GROUPS_WITH_SUMS;
 import static io.tempo.lifecycle.Mechanism.LOG_FOLDER_RECREATED;
 import static io.tempo.lifecycle.Mechanism.LOG_TAKEOVER;
+import static io.tempo.lifecycle.Mechanism.LONG_REDACTION_AFTER_TRUNCATION;
 import static io.tempo.lifecycle.Mechanism.LOOKUP_OF_RECORD_WITHOUT_SPAN;
 import static io.tempo.lifecycle.Mechanism.LOST_BLOCK_NOTICED;
 import static io.tempo.lifecycle.Mechanism.MERGED_BLOCKS;
@@ -462,6 +463,16 @@ class LifecycleModelTest {
         check(
                 "MONOLITHIC,660314640,PUSH:442,SET_CLOCK_BACK:708,PUSH:694,QUERY:240,CHECK_AT_REST",
                 LOOKUP_OF_RECORD_WITHOUT_SPAN);
+    }
+
+    @Test
+    @FullSuite
+    void redactionEndsWhenATruncatedPartitionGetsSpans() throws IOException {
+        check(
+                "MICROSERVICES,660314834,PASS_HOURS:161,REDACT_LOGGING_SERVICE:84,PUSH:676,"
+                        + "CHANGE_PARTITIONS:150,TRUNCATE_LOG:640,CHECK_AT_REST:328",
+                LONG_REDACTION_AFTER_TRUNCATION,
+                FINISHED_REDACTIONS);
     }
 
     // ---- runs by hand ----
