@@ -307,6 +307,8 @@ final class ActiveScheduler {
                 || (kind == JobKind.REDACTION && expired.read(tenant, block).isPresent())) {
             return true;
         }
+        // Only a listing marks the list as incomplete if the block has merely lost its meta.
+        context.blocks().refresh(tenant, Set.of(block));
         context.blocks().update(tenant, List.of(), Set.of(block), List.of(), Set.of());
         return false;
     }

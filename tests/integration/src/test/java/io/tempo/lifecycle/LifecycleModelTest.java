@@ -475,6 +475,16 @@ class LifecycleModelTest {
                 FINISHED_REDACTIONS);
     }
 
+    @Test
+    @FullSuite
+    void redactionByQuerySearchesABlockThatHasJustLostItsMeta() throws IOException {
+        check(
+                "MONOLITHIC,660314900,PUSH:377,PUSH:93,REDACT_LOGGING_SERVICE:671,"
+                        + "LOSE_A_META:619,CHECK_AT_REST",
+                LOST_BLOCK_NOTICED,
+                FINISHED_REDACTIONS);
+    }
+
     // ---- runs by hand ----
 
     /** Runs the scenarios of a property, which are separated by semicolons. */
