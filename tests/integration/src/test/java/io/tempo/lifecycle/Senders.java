@@ -283,6 +283,7 @@ final class Senders {
         for (ModelSpan span : spans) {
             span.latestArrival = model.now();
             span.state = isOk ? State.STORED : State.IN_DOUBT;
+            span.trace.owners.add(request.owners);
         }
         if (isOk) {
             recent.add(request);

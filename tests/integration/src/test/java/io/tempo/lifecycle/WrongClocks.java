@@ -41,7 +41,7 @@ final class WrongClocks {
     /**
      * A clock that is behind dates a block before its spans, so the fragments of a trace may seem
      * too far apart to be joined. Fragments that arrive at the same time are apart only if the
-     * clock was set twice.
+     * clock was set twice, or if they reach different replicas.
      */
     boolean mayHaveSeparated(ModelTrace trace) {
         if (periods.isEmpty()) {
@@ -50,7 +50,8 @@ final class WrongClocks {
         List<ModelSpan> sent = trace.sentSpans();
         return sent.stream().anyMatch(span -> errors(span).getFirst().isNegative())
                 && (sent.stream().map(span -> span.earliestArrival).distinct().count() > 1
-                        || errors(sent.getFirst()).size() > 2);
+                        || errors(sent.getFirst()).size() > 2
+                        || trace.owners.size() > 1);
     }
 
     private List<Duration> errors(ModelSpan span) {
