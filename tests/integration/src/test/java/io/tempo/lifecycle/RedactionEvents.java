@@ -6,12 +6,15 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
+import io.tempo.core.json.Json;
 import io.tempo.lifecycle.ModelSpan.State;
 import io.tempo.simulation.Client;
 import io.tempo.simulation.Client.Response;
 import io.tempo.simulation.SimulatedProcess;
 
 import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -262,6 +265,28 @@ final class RedactionEvents {
 
     boolean hasFinishedSince(Instant time) {
         return lastFinished.isAfter(time);
+    }
+
+    /** As {@link #hasFinishedSince}, or one only has to delete its own objects to be done. */
+    boolean hasPassedLastCheckSince(Instant time) {
+        if (areOpen()) {
+            follow();
+        }
+        return hasFinishedSince(time) || open.stream().anyMatch(this::isErased);
+    }
+
+    /** The API does not show this step. */
+    private boolean isErased(Open redaction) {
+        try {
+            return Json.MAPPER.readTree(model.read("backend-scheduler.json")).findParents("erased")
+                    .stream()
+                    .anyMatch(
+                            one ->
+                                    one.path("erased").asBoolean()
+                                            && one.path("id").asText().equals(redaction.id));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Whether a file is on the disk of a paused process that a redaction has warned of. */

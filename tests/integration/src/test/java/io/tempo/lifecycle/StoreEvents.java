@@ -148,8 +148,10 @@ final class StoreEvents {
                 }
             }
         }
+        Instant lost = model.now();
         model.run(model.random.nextInt(12));
-        if (returns) {
+        // After its last check, a redaction would have to be repeated: see docs/backup.md.
+        if (returns && !model.redactions.hasPassedLastCheckSince(lost)) {
             files.forEach(model.deployment.storage()::write);
         }
         recover();
