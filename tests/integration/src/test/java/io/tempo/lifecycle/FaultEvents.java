@@ -123,6 +123,8 @@ final class FaultEvents {
         model.redactions.redactById();
         model.pass(Duration.ofHours(model.pick(List.of(4, 28))));
         builder.resume();
+        // It finishes the file and then deletes it, which another pause would delay.
+        model.run(1);
         model.oracle.hinderUntil(model.now());
     }
 
