@@ -308,7 +308,9 @@ final class ActiveScheduler {
             return true;
         }
         // Only a listing marks the list as incomplete if the block has merely lost its meta.
-        context.blocks().refresh(tenant, Set.of(block));
+        if (context.blocks().blocks(tenant).isLive(block)) {
+            context.blocks().refresh(tenant, Set.of(block));
+        }
         context.blocks().update(tenant, List.of(), Set.of(block), List.of(), Set.of());
         return false;
     }

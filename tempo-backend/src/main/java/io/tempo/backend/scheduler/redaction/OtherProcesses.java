@@ -1,6 +1,7 @@
 package io.tempo.backend.scheduler.redaction;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.base.Suppliers;
 
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.redaction.Redactions;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * The other {@code -target=all} processes on the store, as the lease holder sees them in their
@@ -68,6 +70,8 @@ public final class OtherProcesses {
         Set<String> all = new LinkedHashSet<>(names.members());
         all.removeAll(givenUp);
         processes.fieldNames().forEachRemaining(all::add);
+        // At most once, since it pings all replicas.
+        Supplier<Boolean> lacksReplica = Suppliers.memoize(context.recent()::awaitsTakeover);
         for (String name : all) {
             JsonNode entry = processes.path(name);
             Report report = Report.read(entry.path(redaction.id().toString()));
@@ -75,7 +79,7 @@ public final class OtherProcesses {
             if (standing == ProcessNames.Standing.COVERED || reached.test(report)) {
                 continue;
             }
-            if (standing == ProcessNames.Standing.LOST || isSilent(name, entry)) {
+            if (standing == ProcessNames.Standing.LOST || isSilent(name, entry, lacksReplica.get())) {
                 remove(name);
             } else {
                 String detail = report.obstacle() == null ? "" : ": " + report.obstacle();
@@ -85,10 +89,10 @@ public final class OtherProcesses {
         return obstacle;
     }
 
-    private boolean isSilent(String name, JsonNode entry) {
+    private boolean isSilent(String name, JsonNode entry, boolean lacksReplica) {
         Seen seen = awaited.get(name);
         // A missing replica returns or is removed. Without its spans, a query would miss traces.
-        if (seen == null || !seen.entry().equals(entry) || context.recent().awaitsTakeover()) {
+        if (seen == null || !seen.entry().equals(entry) || lacksReplica) {
             awaited.put(name, new Seen(entry, context.clocks().nanos()));
             return false;
         }

@@ -288,8 +288,10 @@ public final class RedactionRun {
     /** Whether all blocks are without the traces. Ends a search or a count that is complete. */
     private boolean isExamined(Redaction redaction, List<String> missing) throws IOException {
         synchronized (parts.jobLock()) {
-            // A job that has ended since the redaction was read may have found more.
+            // A job that has ended since the redaction was read may have found more. A block may
+            // have gone missing during the wait for the lock.
             if (!unexamined().isEmpty()
+                    || (missing.isEmpty() && !context.blocks().known(tenant).missing().isEmpty())
                     || stateStore.state().hasWorkOf(id)
                     || !stateStore.state().redactions().contains(redaction)) {
                 return false;

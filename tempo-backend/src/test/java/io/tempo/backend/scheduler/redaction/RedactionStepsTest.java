@@ -24,6 +24,7 @@ import io.tempo.core.block.BlockWriter;
 import io.tempo.core.block.SortedTraces;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.TestSpans;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -38,6 +39,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** A redaction examines each block that may have its traces, and reports no step too early. */
@@ -311,6 +313,29 @@ final class RedactionStepsTest {
 
         assertThat(redactions.examined()).containsExactlyInAnyOrder(block, block, damaged);
         assertThat(redactions.state()).isEqualTo(State.DONE);
+    }
+
+    @Test
+    void aSearchCoversABlockThatGoesMissingDuringTheWaitForTheLock() throws Exception {
+        redactions.submit(BY_QUERY);
+        FutureTask<Void> steps =
+                new FutureTask<>(
+                        () -> {
+                            redactions.maintain();
+                            return null;
+                        });
+        BlockMeta damaged;
+        synchronized (kit.jobLock) {
+            Thread thread = Thread.ofPlatform().start(steps);
+            Eventually.until("the lock", () -> thread.getState() == Thread.State.BLOCKED);
+            damaged = kit.damagedBlock();
+        }
+        steps.get();
+
+        kit.publish(damaged);
+        redactions.run();
+
+        assertThat(redactions.examined()).contains(damaged);
     }
 
     /** The steps end with the state rewritten, hidden and erased. */
