@@ -278,7 +278,9 @@ final class RedactionEvents {
     /** The API does not show this step. */
     private boolean isErased(Open redaction) {
         try {
-            return Json.MAPPER.readTree(model.read("backend-scheduler.json")).findParents("erased")
+            return Json.MAPPER
+                    .readTree(model.read("backend-scheduler.json"))
+                    .findParents("erased")
                     .stream()
                     .anyMatch(
                             one ->

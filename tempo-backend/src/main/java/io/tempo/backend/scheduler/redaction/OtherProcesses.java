@@ -79,7 +79,8 @@ public final class OtherProcesses {
             if (standing == ProcessNames.Standing.COVERED || reached.test(report)) {
                 continue;
             }
-            if (standing == ProcessNames.Standing.LOST || isSilent(name, entry, lacksReplica.get())) {
+            if (standing == ProcessNames.Standing.LOST
+                    || isSilent(name, entry, lacksReplica.get())) {
                 remove(name);
             } else {
                 String detail = report.obstacle() == null ? "" : ": " + report.obstacle();
