@@ -18,6 +18,7 @@ import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.blocks.CompactedBlock;
+import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.core.storage.blocks.TenantBlocks;
 
 import org.slf4j.Logger;
@@ -152,7 +153,7 @@ public final class RedactionRun {
         if (redaction.erased() || (!settled && (isSearching(redaction) || redaction.dryRun()))) {
             return Optional.empty();
         }
-        return unexamined().stream()
+        return unexamined(context.blocks().blocks(tenant)).stream()
                 .filter(b -> !excluded.contains(b.blockId()) && !earlier.isLater(b.blockId()))
                 .findFirst();
     }
@@ -170,8 +171,8 @@ public final class RedactionRun {
         return redaction.dryRun() ? new BlockJob.Count(traces) : new BlockJob.Drop(traces);
     }
 
-    private List<BlockMeta> unexamined() throws IOException {
-        return parts.expired().withLive(tenant).stream()
+    private List<BlockMeta> unexamined(TenantBlocks blocks) throws IOException {
+        return parts.expired().withLive(tenant, blocks).stream()
                 .filter(block -> !clean.contains(block.blockId()))
                 .toList();
     }
@@ -192,11 +193,16 @@ public final class RedactionRun {
         if (obstacle.isPresent()) {
             return obstacle;
         }
-        List<String> missing = context.blocks().known(tenant).missing();
-        boolean examined = isExamined(redaction, missing);
-        if (!missing.isEmpty()) {
+        KnownBlocks known;
+        boolean examined;
+        synchronized (parts.jobLock()) {
+            // One snapshot: a block that goes missing or returns is either listed or missing in it.
+            known = context.blocks().known(tenant);
+            examined = isExamined(redaction, known);
+        }
+        if (!known.missing().isEmpty()) {
             // Other processes may know the missing blocks, and find the traces there.
-            return Optional.of(describe(missing));
+            return Optional.of(describe(known.missing()));
         }
         if (examined) {
             noteEarlierBlocks();
@@ -250,7 +256,7 @@ public final class RedactionRun {
 
     /** Blocks that cannot have the traces, by their times and bloom filters, need no job. */
     private void skipUnaffected(Redaction redaction) throws IOException {
-        for (BlockMeta block : unexamined()) {
+        for (BlockMeta block : unexamined(context.blocks().blocks(tenant))) {
             if (earlier.isLater(block.blockId()) || !mayHave(block, redaction)) {
                 clean.add(block.blockId());
             }
@@ -285,28 +291,28 @@ public final class RedactionRun {
         }
     }
 
-    /** Whether all blocks are without the traces. Ends a search or a count that is complete. */
-    private boolean isExamined(Redaction redaction, List<String> missing) throws IOException {
-        synchronized (parts.jobLock()) {
-            // A job that has ended since the redaction was read may have found more. A block may
-            // have gone missing during the wait for the lock.
-            if (!unexamined().isEmpty()
-                    || (missing.isEmpty() && !context.blocks().known(tenant).missing().isEmpty())
-                    || stateStore.state().hasWorkOf(id)
-                    || !stateStore.state().redactions().contains(redaction)) {
-                return false;
-            }
-            if (redaction.dryRun()) {
-                change(r -> (missing.isEmpty() ? r : r.withWarning(describe(missing))).asErased());
-            } else if (isSearching(redaction)) {
-                continueWith(missing.isEmpty() ? Search.COMPLETE : Search.INCOMPLETE);
-            } else if (redaction.search() == Search.INCOMPLETE && missing.isEmpty()) {
-                continueWith(Search.OPEN);
-            } else {
-                return true;
-            }
+    /**
+     * Whether all blocks are without the traces. Ends a search or a count that is complete. The
+     * caller holds the job lock.
+     */
+    private boolean isExamined(Redaction redaction, KnownBlocks known) throws IOException {
+        // A job that has ended since the redaction was read may have found more.
+        if (!unexamined(known.blocks()).isEmpty()
+                || stateStore.state().hasWorkOf(id)
+                || !stateStore.state().redactions().contains(redaction)) {
             return false;
         }
+        List<String> missing = known.missing();
+        if (redaction.dryRun()) {
+            change(r -> (missing.isEmpty() ? r : r.withWarning(describe(missing))).asErased());
+        } else if (isSearching(redaction)) {
+            continueWith(missing.isEmpty() ? Search.COMPLETE : Search.INCOMPLETE);
+        } else if (redaction.search() == Search.INCOMPLETE && missing.isEmpty()) {
+            continueWith(Search.OPEN);
+        } else {
+            return true;
+        }
+        return false;
     }
 
     private void continueWith(Search step) throws IOException {

@@ -135,15 +135,24 @@ public final class ExpiredBlocks {
 
     /** The live and the expired blocks of a tenant: all that queries read now or may read again. */
     public List<BlockMeta> withLive(TenantId tenant) throws IOException {
+        return withLive(tenant, context.blocks().blocks(tenant));
+    }
+
+    /** As {@link #withLive(TenantId)}, for the given snapshot of the block list. */
+    public List<BlockMeta> withLive(TenantId tenant, TenantBlocks blocks) throws IOException {
         FailedBlocks failed = new FailedBlocks();
-        List<BlockMeta> all = withLive(tenant, failed);
+        List<BlockMeta> all = withLive(tenant, blocks, failed);
         failed.report();
         return all;
     }
 
     /** As {@link #withLive(TenantId)}, without the blocks whose markers are unreadable. */
     List<BlockMeta> withLive(TenantId tenant, FailedBlocks failed) throws IOException {
-        TenantBlocks blocks = context.blocks().blocks(tenant);
+        return withLive(tenant, context.blocks().blocks(tenant), failed);
+    }
+
+    private List<BlockMeta> withLive(TenantId tenant, TenantBlocks blocks, FailedBlocks failed)
+            throws IOException {
         Set<BlockMeta> all = new LinkedHashSet<>(blocks.live());
         of(tenant, blocks, failed).forEach(block -> all.add(block.meta()));
         return List.copyOf(all);
