@@ -14,6 +14,7 @@ import static io.tempo.lifecycle.Mechanism.FINISHED_REDACTIONS;
 import static io.tempo.lifecycle.Mechanism.GROUPS_WITH_SUMS;
 import static io.tempo.lifecycle.Mechanism.LOG_FOLDER_RECREATED;
 import static io.tempo.lifecycle.Mechanism.LOG_TAKEOVER;
+import static io.tempo.lifecycle.Mechanism.LONG_PAUSE_DURING_REDACTION;
 import static io.tempo.lifecycle.Mechanism.LONG_REDACTION_AFTER_TRUNCATION;
 import static io.tempo.lifecycle.Mechanism.LOOKUP_OF_RECORD_WITHOUT_SPAN;
 import static io.tempo.lifecycle.Mechanism.LOST_BLOCK_NOTICED;
@@ -41,7 +42,6 @@ import static io.tempo.lifecycle.Mechanism.UNDELETABLE_BLOCK;
 import static io.tempo.lifecycle.Mechanism.VALUES_IN_BLOCK_INDEXES;
 import static io.tempo.lifecycle.Mechanism.VALUES_IN_DAY_FILES;
 import static io.tempo.lifecycle.Mechanism.WAIT_FOR_LIVE_STORE;
-import static io.tempo.lifecycle.Mechanism.WAIT_FOR_REPLICA;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
@@ -453,7 +453,7 @@ class LifecycleModelTest {
                         + "CHANGE_POLICY:214,QUERY:747,CHECK_AT_REST:251,PUSH:884,"
                         + "CHANGE_POLICY:322,REDACT_BY_ID:477,PAUSE_REPLICA:92,PUSH:259,"
                         + "REDACT_LOGGING_SERVICE:945,PAUSE_REPLICA:40,CHECK_AT_REST:295",
-                WAIT_FOR_REPLICA,
+                LONG_PAUSE_DURING_REDACTION,
                 REDACTED_LOG_RECORDS);
     }
 

@@ -32,6 +32,7 @@ enum Mechanism {
     BACKLOG_WITH_WRONG_CLOCK,
     REDACTION_AFTER_CLOCK_WAS_SET_BACK,
     BLOCK_LOST_DURING_REDACTION,
+    LONG_PAUSE_DURING_REDACTION,
     LONG_REDACTION_AFTER_TRUNCATION,
     TRUNCATED_EARLIER_BLOCKS,
     REDACTED_LOG_RECORDS,
@@ -49,7 +50,6 @@ enum Mechanism {
     LOG_FOLDER_RECREATED("was deleted, and has been created again"),
     STORE_MISSED("is not the store that this server has used"),
     WAIT_FOR_LIVE_STORE("has not deleted its copies"),
-    WAIT_FOR_REPLICA("has not flushed its recent spans"),
     RESUMED_AT_TRUNCATION("where the log was truncated"),
     RESUMED_WITHOUT_EPOCH("No leader epoch tells"),
     LOG_TAKEOVER("taking over the log of");

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
+import io.tempo.backend.scheduler.state.SchedulerStateJson;
 import io.tempo.core.json.Json;
 import io.tempo.lifecycle.ModelSpan.State;
 import io.tempo.simulation.Client;
@@ -278,14 +279,11 @@ final class RedactionEvents {
     /** The API does not show this step. */
     private boolean isErased(Open redaction) {
         try {
-            return Json.MAPPER
-                    .readTree(model.read("backend-scheduler.json"))
-                    .findParents("erased")
-                    .stream()
+            JsonNode document = Json.MAPPER.readTree(model.read("backend-scheduler.json"));
+            return SchedulerStateJson.read((ObjectNode) document).redactions().stream()
                     .anyMatch(
-                            one ->
-                                    one.path("erased").asBoolean()
-                                            && one.path("id").asText().equals(redaction.id));
+                            stored ->
+                                    stored.erased() && stored.id().toString().equals(redaction.id));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -5,6 +5,8 @@ import io.tempo.simulation.Disk;
 import io.tempo.simulation.SimulatedProcess;
 import io.tempo.simulation.StoreFaults;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -13,6 +15,9 @@ final class ReplicaEvents {
 
     private static final String TENANT = Model.TENANTS.getFirst();
     private static final String THIRD = "all-2";
+
+    /** A redaction waits this long for a silent process that is not a missing replica. */
+    private static final Duration LONG_PAUSE = Duration.ofMinutes(5);
 
     private final Model model;
 
@@ -50,7 +55,12 @@ final class ReplicaEvents {
         model.senders.push();
         SimulatedProcess replica = someReplica();
         replica.pause();
+        boolean isRedacting = model.redactions.areOpen();
+        Instant longAfter = model.now().plus(LONG_PAUSE);
         model.senders.whileOwnersStall(this::goOnWithoutIt);
+        model.coverage.addIf(
+                isRedacting && model.now().isAfter(longAfter),
+                Mechanism.LONG_PAUSE_DURING_REDACTION);
         replica.resume();
         model.senders.whileOwnersStall(() -> model.run(2));
     }
