@@ -271,12 +271,16 @@ final class LocalCluster implements AutoCloseable {
         if (closed) {
             throw new IOException("stopped");
         }
-        processes.put(
-                name,
+        ProcessBuilder builder =
                 new ProcessBuilder(command)
                         .redirectErrorStream(true)
-                        .redirectOutput(log(name).toFile())
-                        .start());
+                        .redirectOutput(log(name).toFile());
+        if (!isInteractive) {
+            // A class archive of an earlier run would add about 40 MiB to each process.
+            Path cache = directory.resolve(name).resolve("cache").toAbsolutePath();
+            builder.environment().put("XDG_CACHE_HOME", cache.toString());
+        }
+        processes.put(name, builder.start());
         var _ =
                 processes
                         .get(name)
