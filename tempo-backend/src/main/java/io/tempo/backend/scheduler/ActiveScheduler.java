@@ -345,15 +345,18 @@ final class ActiveScheduler {
         Optional<UUID> gone =
                 result instanceof BlockJobResult.Rewritten ? goneInput(id) : Optional.empty();
         Optional<Commit> commit = Optional.empty();
-        RunningJob job;
         synchronized (jobLock) {
-            job = stateStore.state().job(id).orElse(null);
+            RunningJob job = stateStore.state().job(id).orElse(null);
             if (job == null) {
                 return stateStore.state().hasCommit(id) || finished.hasSucceeded(id);
             }
             switch (result) {
-                case BlockJobResult.Rewritten(BlockMeta block) ->
-                        commit = begin(new Commit(job, block), gone);
+                case BlockJobResult.Rewritten(BlockMeta block) -> {
+                    commit = begin(new Commit(job, block), gone);
+                    if (commit.isEmpty()) {
+                        return false;
+                    }
+                }
                 case BlockJobResult.Unchanged(long found) -> unchanged(job, found);
                 case BlockJobResult.Damaged(UUID input, String reason) ->
                         fail(job, List.of(input), "block " + input + " cannot be read: " + reason);
@@ -367,11 +370,6 @@ final class ActiveScheduler {
                                 "the worker returned an index for a job that is not an index job");
                 case BlockJobResult.Returned _ -> giveBack(job);
             }
-        }
-        if (result instanceof BlockJobResult.Rewritten && commit.isEmpty()) {
-            // Otherwise a redaction would wait a day for the deletion of these files.
-            context.store().delete(job.tenant(), job.output());
-            return false;
         }
         stateStore.flushIfCheap();
         commit.ifPresent(this::finish);

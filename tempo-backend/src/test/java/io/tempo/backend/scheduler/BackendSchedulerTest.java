@@ -254,7 +254,6 @@ class BackendSchedulerTest {
         process.store.delete(Simulation.TENANT, first.blockId());
         assertThat(process.scheduler.report(again.id(), result)).isFalse();
         assertThat(world.spans()).containsExactly(2L);
-        assertThat(process.store.objects().list("tenant/" + again.output() + "/")).isEmpty();
         assertThat(process.scheduler.report(UUID.randomUUID(), result)).isFalse();
     }
 
