@@ -432,6 +432,11 @@ final class BuilderSession implements AutoCloseable {
     /** At the end of the log: whether the section is over, and is to be ended by a tick. */
     private boolean mayTick(OwnedPartition p, SectionCutter cutter, SectionSpans spans)
             throws IOException {
+        if (cutter == null && p.nextOffset() > 0) {
+            // Kafka may have lost the record that ended the last section. Live-stores keep that
+            // section until they see another one.
+            return !stopping.getAsBoolean();
+        }
         if (cutter == null || spans.isEmpty()) {
             long end = reader.nextOffset(p.log()); // not where the log ends by now
             partitions.checkpoint(p, end);

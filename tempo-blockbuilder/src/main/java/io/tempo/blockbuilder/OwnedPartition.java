@@ -197,11 +197,12 @@ final class OwnedPartition {
         lastMillis = unixMillis;
     }
 
-    /** Whether there may be a finished section, or one that is to be finished. */
+    /** Whether there may be a finished section, or one that needs a tick. */
     boolean isWork(long nowMillis) {
         return !silent
                 && !stuck
-                && lag() > 0
+                && !rewound
+                && endOffset >= Math.max(1, nextOffset)
                 && endOffset != idleEnd
                 && (nowMillis >= dueMillis || nowMillis < dueSetMillis)
                 && !isWaiting(nowMillis);
@@ -265,7 +266,6 @@ final class OwnedPartition {
         cycle = latestCycle;
         dueMillis = Long.MIN_VALUE;
         flags = Optional.of(note);
-        rewound = false;
         sections++;
         lastSection = when;
         lastCommit = when;

@@ -202,6 +202,23 @@ final class PowerFailureTest {
         assertStored(0, 8);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLogThatEndsAtTheCommitGetsOneTick(boolean losesCommits) throws Exception {
+        storeAndDeleteBlocks();
+        kafka.losePower(flushed, losesCommits);
+        try (TestBuilder builder = TestBuilder.start(log, store, setup)) {
+            awaitCommitted(builder, 8);
+            Eventually.until(
+                    "the partition is idle after one tick",
+                    () -> {
+                        kafka.advance(Duration.ofSeconds(1));
+                        return checkpoint().orElseThrow().idleEnd() == 9;
+                    });
+        }
+        assertThat(storedSpans()).isEmpty();
+    }
+
     @Test
     void runningBuilderStoresARecordInPlaceOfItsTick() throws Exception {
         write(1, 4);

@@ -26,12 +26,12 @@ import java.util.Set;
 final class FaultEvents {
 
     private static final String TENANT = Model.TENANTS.getFirst();
+    private static final int FIRST_PARTITIONS = 4;
 
     private final Model model;
     private Optional<Disk.Snapshot> snapshot = Optional.empty();
-    private int partitions = 4;
+    private int partitions = FIRST_PARTITIONS;
     private boolean hasHiddenTopicIds;
-    private boolean mayHaveLostTicks;
 
     FaultEvents(Model model) {
         this.model = model;
@@ -204,15 +204,11 @@ final class FaultEvents {
 
     // ---- Kafka ----
 
-    /** Traces that are under way at a change of their partition may be evaluated in parts. */
-    private void finishTraces() {
+    /** Traces that are under way at such a change may be evaluated in parts. */
+    void changePartitions() {
         model.senders.sendLateSpansBefore(Instant.MAX);
         model.senders.retryNoEarlierRequest();
         model.topic.awaitConsumed();
-    }
-
-    void changePartitions() {
-        finishTraces();
         if (partitions < 8 && model.random.nextBoolean()) {
             NewPartitions more = NewPartitions.increaseTo(++partitions);
             Futures.getUnchecked(
@@ -251,7 +247,6 @@ final class FaultEvents {
             builders.forEach(model.deployment::kill);
         }
         kafka.losePower(flushed, losesCommits);
-        mayHaveLostTicks = true;
         if (hasEpochs) {
             model.senders.send(model.senders.newRequests(TENANT, model.pick(List.of(1, 12, 30))));
         } else {
@@ -261,24 +256,11 @@ final class FaultEvents {
         if (buildersAreDown) {
             builders.forEach(this::startAgain);
         }
-        model.run(4);
+        // Without epochs, records are lost unless their partition's block-builder has seen the
+        // truncation before. Added partitions may first have to be adopted.
+        model.run(hasEpochs || partitions == FIRST_PARTITIONS ? 4 : 16);
         model.senders.push();
         model.query(TENANT, false).checkSome(2);
-    }
-
-    /**
-     * A live-store keeps a section whose closing tick was truncated until the partition's next
-     * record, and a redaction waits for that. So this sends enough traces to reach all partitions.
-     */
-    void endTruncatedSections() {
-        if (mayHaveLostTicks) {
-            mayHaveLostTicks = false;
-            finishTraces();
-            model.setShardSize(0);
-            model.run(3);
-            model.senders.send(model.senders.newRequests(TENANT, 10 * partitions));
-            model.coverage.add(Mechanism.LONG_REDACTION_AFTER_TRUNCATION);
-        }
     }
 
     private List<String> names(String target) {

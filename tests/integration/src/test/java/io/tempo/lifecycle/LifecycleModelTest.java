@@ -15,7 +15,6 @@ import static io.tempo.lifecycle.Mechanism.GROUPS_WITH_SUMS;
 import static io.tempo.lifecycle.Mechanism.LOG_FOLDER_RECREATED;
 import static io.tempo.lifecycle.Mechanism.LOG_TAKEOVER;
 import static io.tempo.lifecycle.Mechanism.LONG_PAUSE_DURING_REDACTION;
-import static io.tempo.lifecycle.Mechanism.LONG_REDACTION_AFTER_TRUNCATION;
 import static io.tempo.lifecycle.Mechanism.LOOKUP_OF_RECORD_WITHOUT_SPAN;
 import static io.tempo.lifecycle.Mechanism.LOST_BLOCK_NOTICED;
 import static io.tempo.lifecycle.Mechanism.MERGED_BLOCKS;
@@ -467,12 +466,20 @@ class LifecycleModelTest {
 
     @Test
     @FullSuite
-    void redactionEndsWhenATruncatedPartitionGetsSpans() throws IOException {
+    void redactionEndsAlthoughTheLastTickWasTruncated() throws IOException {
         check(
                 "MICROSERVICES,660314834,PASS_HOURS:161,REDACT_LOGGING_SERVICE:84,PUSH:676,"
                         + "CHANGE_PARTITIONS:150,TRUNCATE_LOG:640,CHECK_AT_REST:328",
-                LONG_REDACTION_AFTER_TRUNCATION,
                 FINISHED_REDACTIONS);
+    }
+
+    @Test
+    @FullSuite
+    void spansExpireInLiveStoresAlthoughTheLastTickWasTruncated() throws IOException {
+        check(
+                "MICROSERVICES,660315404,KILL:263,REDACT_BY_ID:743,TRUNCATE_LOG:429,"
+                        + "PASS_NEXT_EXPIRY:334",
+                RESUMED_WITHOUT_EPOCH);
     }
 
     @Test

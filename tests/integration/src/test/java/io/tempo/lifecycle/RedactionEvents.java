@@ -317,7 +317,6 @@ final class RedactionEvents {
             if (ticks < SHORT_TICKS) {
                 model.run(1);
             } else {
-                model.faults.endTruncatedSections();
                 model.tick(Duration.ofHours(1));
             }
             follow();
