@@ -210,7 +210,8 @@ final class OwnedPartition {
 
     /** Whether something failed and is to be tried over again now. */
     boolean isRetryDue(long nowMillis) {
-        return backoff.failures() > 0 && (silent || !isBegun() ? !isWaiting(nowMillis) : isWork(nowMillis));
+        return backoff.failures() > 0
+                && (silent || rewound || !isBegun() ? !isWaiting(nowMillis) : isWork(nowMillis));
     }
 
     /** Whether it is not yet time to try again. If the clock was put back since, it is. */

@@ -377,6 +377,10 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
         partition.endOffset(end.offset());
         boolean hasNewLeader = partition.ledBy(end.leaderEpoch());
         long next = partition.nextOffset();
+        if (next > 0 && next == end.offset() && next != partition.idleEnd()) {
+            // A log that retention has emptied needs no tick.
+            beginning(partition).filter(first -> first == next).ifPresent(partition::idle);
+        }
         boolean mayDiverge = hasNewLeader && partition.position().leaderEpoch().isPresent();
         // In a longer log, the next fetch compares the epochs.
         if (end.offset() > next || (end.offset() == next && !mayDiverge)) {
@@ -487,7 +491,10 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
                     partition.log(),
                     new OffsetAndMetadata(offset, partition.position().leaderEpoch(), note.encode()));
             partition.rewound(false);
+            partition.succeeded();
         } catch (IOException | CommitFailedException | RebalanceInProgressException e) {
+            metrics.sectionFailures.increment();
+            partition.postpone(String.valueOf(e.getMessage()), clock.millis());
             LOG.warn(
                     "cannot record that partition {} resumes at offset {}, will retry: {}",
                     partition.number(),

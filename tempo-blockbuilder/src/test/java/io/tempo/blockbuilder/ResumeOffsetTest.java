@@ -181,6 +181,21 @@ final class ResumeOffsetTest {
         assertThat(written).doesNotContain(PartitionCheckpoint.key(TOPIC, 0));
     }
 
+    @Test
+    void aLogThatKafkaHasEmptiedGetsNoTick() throws Exception {
+        storeAndDelete(1, 2);
+        builder.run();
+        builder.stop();
+        builder.log.delete(0, 3);
+        PartitionCheckpoint before = builder.checkpoint();
+
+        builder.run();
+
+        assertThat(builder.checkpoint()).isEqualTo(before);
+        assertStoresOnly(11);
+        assertThat(builder.committed().offset()).as("the record was at offset 3").isEqualTo(4);
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void readingResumesAtTheFirstRecordThatKafkaHasKept(boolean isRunning) throws Exception {
@@ -259,10 +274,12 @@ final class ResumeOffsetTest {
                     }
                 });
         builder.cycle();
+        assertThat(builder.problem()).contains("no answer");
 
         builder.objects.heal();
         builder.cycle();
 
+        assertThat(builder.problem()).isEmpty();
         assertThat(builder.committed().offset()).isEqualTo(3);
         assertThat(builder.checkpoint().offset()).isEqualTo(3);
     }

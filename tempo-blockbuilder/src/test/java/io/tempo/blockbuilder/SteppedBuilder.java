@@ -49,6 +49,7 @@ final class SteppedBuilder {
     final BlockStore store = TestBuilder.store(new MemoryObjectStore(kafka.clock()));
 
     private final Map<String, Event> beforeKafkaCall = new HashMap<>();
+    private BlockBuilder builder;
     private BuilderSession session;
     private int kafkaCalls;
 
@@ -127,7 +128,7 @@ final class SteppedBuilder {
     /** Runs one cycle, after a start if the block-builder is stopped. */
     void cycle() throws InterruptedException {
         if (session == null) {
-            BlockBuilder builder =
+            builder =
                     new BlockBuilder(
                             TestBuilder.config(log, ""),
                             TestBuilder.store(objects),
@@ -152,6 +153,11 @@ final class SteppedBuilder {
     void stop() {
         session.close();
         session = null;
+    }
+
+    /** What the block-builder's status reports for the partition; empty if all is well. */
+    String problem() {
+        return builder.status().partitions().getFirst().problem();
     }
 
     OffsetAndMetadata committed() throws Exception {
