@@ -41,7 +41,7 @@ final class WrongClocks {
     /**
      * A clock that is behind dates a block before its spans, so the fragments of a trace may seem
      * too far apart to be joined. Fragments that arrive at the same time are apart only if the
-     * clock was set twice, or if they reach different replicas.
+     * clock was set at that moment or twice, or if they reach different replicas.
      */
     boolean mayHaveSeparated(ModelTrace trace) {
         if (periods.isEmpty()) {
@@ -50,8 +50,13 @@ final class WrongClocks {
         List<ModelSpan> sent = trace.sentSpans();
         return sent.stream().anyMatch(span -> errors(span).getFirst().isNegative())
                 && (sent.stream().map(span -> span.earliestArrival).distinct().count() > 1
+                        || wasSetAt(sent.getFirst().earliestArrival)
                         || errors(sent.getFirst()).size() > 2
                         || trace.owners.size() > 1);
+    }
+
+    private boolean wasSetAt(Instant time) {
+        return periods.stream().anyMatch(p -> p.from.equals(time) || p.to.equals(time));
     }
 
     private List<Duration> errors(ModelSpan span) {
