@@ -377,9 +377,11 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
         partition.endOffset(end.offset());
         boolean hasNewLeader = partition.ledBy(end.leaderEpoch());
         long next = partition.nextOffset();
-        if (next > 0 && next == end.offset() && next != partition.idleEnd()) {
-            // A log that retention has emptied needs no tick.
-            beginning(partition).filter(first -> first == next).ifPresent(partition::idle);
+        boolean mayNeedTick = next > 0 && next == end.offset() && next != partition.idleEnd();
+        if (mayNeedTick && beginning(partition).equals(Optional.of(next))) {
+            // Retention has emptied the log, so there is nothing to end or to retry.
+            partition.idle(next);
+            partition.succeeded();
         }
         boolean mayDiverge = hasNewLeader && partition.position().leaderEpoch().isPresent();
         // In a longer log, the next fetch compares the epochs.

@@ -182,6 +182,26 @@ final class ResumeOffsetTest {
     }
 
     @Test
+    void aFailureIsClearedWhenKafkaEmptiesTheLog() throws Exception {
+        storeAndDelete(1, 2);
+        builder.commit(new OffsetAndMetadata(3));
+        builder.objects.failWhen(
+                (operation, _) -> {
+                    if (operation.equals("put")) {
+                        throw new IOException("no answer");
+                    }
+                });
+        builder.cycle();
+        assertThat(builder.problem()).contains("no answer");
+
+        builder.log.delete(0, 3);
+        builder.objects.heal();
+        builder.run();
+
+        assertThat(builder.problem()).isEmpty();
+    }
+
+    @Test
     void aLogThatKafkaHasEmptiedGetsNoTick() throws Exception {
         storeAndDelete(1, 2);
         builder.run();
