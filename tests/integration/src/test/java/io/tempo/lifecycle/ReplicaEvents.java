@@ -20,6 +20,7 @@ final class ReplicaEvents {
     private static final Duration LONG_PAUSE = Duration.ofMinutes(5);
 
     private final Model model;
+    private Instant thirdStopped = Instant.MAX;
 
     ReplicaEvents(Model model) {
         this.model = model;
@@ -33,8 +34,14 @@ final class ReplicaEvents {
         model.senders.push();
         if (model.deployment.processes().stream().anyMatch(p -> p.name().equals(THIRD))) {
             model.deployment.stop(THIRD);
+            thirdStopped = model.now();
         } else {
+            model.redactions.follow();
             model.deployment.start(THIRD);
+            if (model.redactions.hasFinishedSince(thirdStopped)) {
+                // It has not reached this disk, whose copies stay for complete_block_timeout.
+                model.runFor(Duration.ofMinutes(30));
+            }
         }
     }
 
