@@ -276,8 +276,16 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
                 usable ? committed.offset() : "nothing",
                 PartitionCheckpoint.key(topic, number));
         OffsetAndMetadata resumed = checkpoint.position();
-        reader.commit(partition.log(), resumed); // live-stores follow the group's offsets
+        // Live-stores follow the group's offsets. Without a note, the commit would pass for Tempo's.
+        String note = emptyNote(partition, resumed.offset()).encode();
+        reader.commit(partition.log(), new OffsetAndMetadata(resumed.offset(), resumed.leaderEpoch(), note));
         return resumed;
+    }
+
+    /** For a commit that ends no section. */
+    private SectionCommit emptyNote(OwnedPartition partition, long offset) {
+        Section none = new Section(partition.number(), offset, 0);
+        return new SectionCommit(admin.topic(), none, Optional.of(List.of()));
     }
 
     /** Records in the bucket how far a partition is in blocks, if that has changed. */
@@ -484,11 +492,10 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
             }
             checkpoint(partition, offset);
             // The former note names flags that may be left over.
-            Section none = new Section(partition.number(), offset, 0);
             SectionCommit note =
                     note(partition, reader.committed(partition.log()))
                             .filter(former -> !SpanLogTopic.differ(former.topic(), admin.topic()))
-                            .orElse(new SectionCommit(admin.topic(), none, Optional.of(List.of())));
+                            .orElse(emptyNote(partition, offset));
             reader.commit(
                     partition.log(),
                     new OffsetAndMetadata(offset, partition.position().leaderEpoch(), note.encode()));

@@ -82,6 +82,9 @@ final class ResumeOffsetTest {
         builder.run();
 
         assertThat(builder.committed().offset()).isEqualTo(2);
+        assertThat(SectionCommit.parse(0, builder.committed()))
+                .as("the note that tells it from a commit of Tempo")
+                .isPresent();
         assertStoresOnly(11);
     }
 
