@@ -429,7 +429,7 @@ final class ActiveScheduler {
     }
 
     private long traces(RunningJob job) throws IOException {
-        return expired.withLive(job.tenant()).stream()
+        return expired.withLive(job.tenant(), context.blocks().blocks(job.tenant())).stream()
                 .filter(block -> job.inputs().contains(block.blockId()))
                 .mapToLong(BlockMeta::totalObjects)
                 .sum();

@@ -128,7 +128,7 @@ final class CommitterTest {
         assertThat(committer.finish(commit)).isTrue();
 
         assertThat(kit.store.list(TENANT).live()).isEmpty();
-        assertThat(expired.withLive(TENANT)).containsExactly(output);
+        assertThat(expired.withLive(TENANT, kit.list.blocks(TENANT))).containsExactly(output);
     }
 
     /** A crash can leave a marker on a live block. */

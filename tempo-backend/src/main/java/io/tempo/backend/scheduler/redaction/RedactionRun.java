@@ -162,7 +162,9 @@ public final class RedactionRun {
     BlockJob.Operation operation(Redaction redaction, BlockMeta block) throws IOException {
         if (isSearching(redaction)) {
             List<BlockMeta> all =
-                    traces.needsWholeTraces() ? parts.expired().withLive(tenant) : List.of();
+                    traces.needsWholeTraces()
+                            ? parts.expired().withLive(tenant, context.blocks().blocks(tenant))
+                            : List.of();
             return new BlockJob.Search(traces, BlockJob.others(List.of(block), all));
         }
         if (traces.needsSearch()) {

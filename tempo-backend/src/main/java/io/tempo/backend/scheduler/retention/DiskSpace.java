@@ -181,7 +181,8 @@ public final class DiskSpace {
         for (TenantId tenant : context.blocks().tenants()) {
             CompactionPolicy policy = context.policy().apply(tenant);
             if (!policy.disabled() && policy.retention().yieldsToFullDisk()) {
-                Collection<BlockMeta> blocks = expired.withLive(tenant, failed);
+                Collection<BlockMeta> blocks =
+                        expired.withLive(tenant, context.blocks().blocks(tenant), failed);
                 context.sizes().measure(tenant, blocks);
                 all.addAll(blocks);
             }

@@ -133,12 +133,7 @@ public final class ExpiredBlocks {
         return expired;
     }
 
-    /** The live and the expired blocks of a tenant: all that queries read now or may read again. */
-    public List<BlockMeta> withLive(TenantId tenant) throws IOException {
-        return withLive(tenant, context.blocks().blocks(tenant));
-    }
-
-    /** As {@link #withLive(TenantId)}, for the given snapshot of the block list. */
+    /** The live and the expired blocks of a snapshot: all that queries read or may read again. */
     public List<BlockMeta> withLive(TenantId tenant, TenantBlocks blocks) throws IOException {
         FailedBlocks failed = new FailedBlocks();
         List<BlockMeta> all = withLive(tenant, blocks, failed);
@@ -146,12 +141,8 @@ public final class ExpiredBlocks {
         return all;
     }
 
-    /** As {@link #withLive(TenantId)}, without the blocks whose markers are unreadable. */
-    List<BlockMeta> withLive(TenantId tenant, FailedBlocks failed) throws IOException {
-        return withLive(tenant, context.blocks().blocks(tenant), failed);
-    }
-
-    private List<BlockMeta> withLive(TenantId tenant, TenantBlocks blocks, FailedBlocks failed)
+    /** As {@link #withLive(TenantId, TenantBlocks)}, without blocks with unreadable markers. */
+    List<BlockMeta> withLive(TenantId tenant, TenantBlocks blocks, FailedBlocks failed)
             throws IOException {
         Set<BlockMeta> all = new LinkedHashSet<>(blocks.live());
         of(tenant, blocks, failed).forEach(block -> all.add(block.meta()));

@@ -133,7 +133,7 @@ public final class Retention {
             List<Expired> restorable = expired.of(tenant, blocks, failed);
             try {
                 if (context.settings().maxBytes() > 0 || policy.retention().maxBytes() > 0) {
-                    context.sizes().measure(tenant, expired.withLive(tenant, failed));
+                    context.sizes().measure(tenant, expired.withLive(tenant, blocks, failed));
                 }
             } catch (IOException e) {
                 unreadable.add(tenant);

@@ -79,16 +79,20 @@ final class ExpiredBlocksTest {
         assertThat(kit.list.known(TENANT).missing()).isEmpty();
     }
 
+    private List<BlockMeta> withLive() throws IOException {
+        return expired.withLive(TENANT, kit.list.blocks(TENANT));
+    }
+
     @Test
     void aMarkerThatCouldNotBeReadIsReadAgain() throws IOException {
         expired.expire(TENANT, block, TOO_OLD);
         restart();
         kit.fail("get", key(block, ExpiredBlocks.MARKER));
-        assertThatIOException().isThrownBy(() -> expired.withLive(TENANT));
+        assertThatIOException().isThrownBy(this::withLive);
 
         kit.objects.heal();
 
-        assertThat(expired.withLive(TENANT)).containsExactly(block);
+        assertThat(withLive()).containsExactly(block);
     }
 
     @Test
@@ -210,7 +214,7 @@ final class ExpiredBlocksTest {
         kit.poll();
         expired.adoptStranded(TENANT);
 
-        assertThat(expired.withLive(TENANT)).isEmpty();
+        assertThat(withLive()).isEmpty();
     }
 
     @Test
