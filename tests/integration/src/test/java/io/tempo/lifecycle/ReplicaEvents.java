@@ -1,5 +1,6 @@
 package io.tempo.lifecycle;
 
+import io.tempo.core.config.LiveStoreConfig;
 import io.tempo.simulation.Deployment.Mode;
 import io.tempo.simulation.Disk;
 import io.tempo.simulation.SimulatedProcess;
@@ -18,6 +19,9 @@ final class ReplicaEvents {
 
     /** A redaction waits this long for a silent process that is not a missing replica. */
     private static final Duration LONG_PAUSE = Duration.ofMinutes(5);
+
+    /** Time for the periodic clean-up to delete the copies that have timed out. */
+    private static final Duration CLEAN_UP = Duration.ofMinutes(8);
 
     private final Model model;
     private Instant thirdStopped = Instant.MAX;
@@ -39,8 +43,10 @@ final class ReplicaEvents {
             model.redactions.follow();
             model.deployment.start(THIRD);
             if (model.redactions.hasFinishedSince(thirdStopped)) {
-                // It has not reached this disk, whose copies stay for complete_block_timeout.
-                model.runFor(Duration.ofMinutes(30));
+                // The redaction has not reached this disk, whose copies stay until they time out.
+                LiveStoreConfig live = model.deployment.processes().getFirst().config().liveStore();
+                model.runFor(
+                        live.completeBlockTimeout().plus(live.blockReclaimGrace()).plus(CLEAN_UP));
             }
         }
     }

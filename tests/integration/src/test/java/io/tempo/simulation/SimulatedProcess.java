@@ -2,7 +2,9 @@ package io.tempo.simulation;
 
 import io.tempo.app.process.StartException;
 import io.tempo.app.process.TempoProcess;
+import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.tasks.PeriodicTask;
 import io.tempo.core.testing.FaultyObjectStore;
@@ -32,6 +34,7 @@ public final class SimulatedProcess {
     private final StoreFaults storeFaults = new StoreFaults();
     private final List<Task> tasks = new CopyOnWriteArrayList<>();
     private final Set<String> kafkaClients = new ConcurrentSkipListSet<>();
+    private Config config;
     private TempoProcess server;
     private volatile BiPredicate<String, String> crashPoint = (_, _) -> false;
     private volatile BiPredicate<String, String> pausePoint = (_, _) -> false;
@@ -48,8 +51,10 @@ public final class SimulatedProcess {
     }
 
     void start(String yaml) {
+        LoadedConfig loaded = ConfigLoader.loadYaml(name() + ".yaml", yaml);
+        config = loaded.config();
         try {
-            server = TempoProcess.start(ConfigLoader.loadYaml(name() + ".yaml", yaml));
+            server = TempoProcess.start(loaded);
         } catch (StartException e) {
             throw new AssertionError(name() + " does not start: " + e.getMessage(), e);
         }
@@ -61,6 +66,11 @@ public final class SimulatedProcess {
 
     public Machine machine() {
         return machine;
+    }
+
+    /** The configuration that it was started with. */
+    public Config config() {
+        return config;
     }
 
     /** The true time at which it was started. */
