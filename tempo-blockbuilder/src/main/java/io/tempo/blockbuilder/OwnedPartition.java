@@ -197,13 +197,17 @@ final class OwnedPartition {
         lastMillis = unixMillis;
     }
 
+    /** Whether the log ends at the commit, and so lacks the record that ended the last section. */
+    boolean mayNeedTick() {
+        return nextOffset > 0 && endOffset == nextOffset && endOffset != idleEnd;
+    }
+
     /** Whether there may be a finished section, or one that needs a tick. */
     boolean isWork(long nowMillis) {
         return !silent
                 && !stuck
                 && !rewound
-                && endOffset >= Math.max(1, nextOffset)
-                && endOffset != idleEnd
+                && (lagOfSpans() > 0 || mayNeedTick())
                 && (nowMillis >= dueMillis || nowMillis < dueSetMillis)
                 && !isWaiting(nowMillis);
     }

@@ -385,8 +385,7 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
         partition.endOffset(end.offset());
         boolean hasNewLeader = partition.ledBy(end.leaderEpoch());
         long next = partition.nextOffset();
-        boolean mayNeedTick = next > 0 && next == end.offset() && next != partition.idleEnd();
-        if (mayNeedTick && beginning(partition).equals(Optional.of(next))) {
+        if (partition.mayNeedTick() && beginning(partition).equals(Optional.of(next))) {
             // Retention has emptied the log, so there is nothing to end or to retry.
             partition.idle(next);
             partition.succeeded();

@@ -105,6 +105,15 @@ final class PowerFailureTest {
                 });
     }
 
+    private void awaitIdleAt(long end) {
+        Eventually.until(
+                "the partition is idle at offset " + end,
+                () -> {
+                    kafka.advance(Duration.ofSeconds(1));
+                    return checkpoint().orElseThrow().idleEnd() == end;
+                });
+    }
+
     /**
      * Runs until the blocks have the new spans from one on, and checks that they have no others.
      */
@@ -209,12 +218,7 @@ final class PowerFailureTest {
         kafka.losePower(flushed, losesCommits);
         try (TestBuilder builder = TestBuilder.start(log, store, setup)) {
             awaitCommitted(builder, 8);
-            Eventually.until(
-                    "the partition is idle after one tick",
-                    () -> {
-                        kafka.advance(Duration.ofSeconds(1));
-                        return checkpoint().orElseThrow().idleEnd() == 9;
-                    });
+            awaitIdleAt(9);
         }
         assertThat(storedSpans()).isEmpty();
     }
@@ -225,12 +229,7 @@ final class PowerFailureTest {
         flushed = kafka.flush(TOPIC);
         try (TestBuilder builder = TestBuilder.start(log, store, setup)) {
             awaitCommitted(builder, 4);
-            Eventually.until(
-                    "the partition is idle",
-                    () -> {
-                        kafka.advance(Duration.ofSeconds(1));
-                        return checkpoint().orElseThrow().idleEnd() == 5;
-                    });
+            awaitIdleAt(5);
             kafka.losePower(flushed, /* losesCommits= */ false);
             write(FIRST_NEW_SPAN, 1);
             awaitCommitted(builder, 5);
