@@ -484,6 +484,15 @@ class LifecycleModelTest {
 
     @Test
     @FullSuite
+    void replicasThatRestartDuringARedactionKeepNewSpansVisible() throws IOException {
+        check(
+                "BUCKET_LOG,660316313,PUSH:933,REDACT_BY_ID:487,ADD_RECEIVER_PARTITION:526,"
+                        + "ADD_OR_REMOVE_REPLICA:719,STALL_BUCKET:954,CHECK_AT_REST",
+                FINISHED_REDACTIONS);
+    }
+
+    @Test
+    @FullSuite
     void redactionByQuerySearchesABlockThatHasJustLostItsMeta() throws IOException {
         check(
                 "MONOLITHIC,660314900,PUSH:377,PUSH:93,REDACT_LOGGING_SERVICE:671,"

@@ -11,13 +11,16 @@ import io.tempo.backend.scheduler.state.BlockListRefresh;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerStateJson;
 import io.tempo.core.files.FileFailure;
+import io.tempo.core.model.GoDuration;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
@@ -72,6 +75,12 @@ public final class LocalRedactions {
         /** Null until the spans before the mark are stored. */
         RecentSpans.Copies copies;
 
+        /**
+         * When the copies were noted, if other replicas may have refreshed their block lists
+         * before. They then need the copies until their next poll.
+         */
+        OptionalLong lateCopiesNanos = OptionalLong.empty();
+
         boolean purged;
         Instant refreshed;
     }
@@ -97,15 +106,29 @@ public final class LocalRedactions {
             }
             if (own.copies == null && recent.areStored(redaction.tenant(), own.mark)) {
                 own.copies = recent.copies(redaction.tenant());
+                if (redaction.rewritten() != null && recent.instances().isPresent()) {
+                    own.lateCopiesNanos = OptionalLong.of(context.clocks().nanos());
+                }
             }
             if (own.copies != null && !own.purged && redaction.hidden() != null) {
-                obstacle = own.copies.purge().orElse(null);
+                obstacle = purge(own).orElse(null);
                 own.purged = obstacle == null;
             }
         } catch (IOException e) {
             obstacle = String.valueOf(FileFailure.describe(e));
         }
         return new Report(own.copies != null, own.refreshed, own.purged, obstacle);
+    }
+
+    private Optional<String> purge(Progress own) throws IOException {
+        Duration wait = context.settings().listValidity();
+        if (own.lateCopiesNanos.isPresent()
+                && !context.clocks().hasPassed(wait, own.lateCopiesNanos.getAsLong())) {
+            return Optional.of(
+                    "this replica started after the rewrite, and the other replicas list its new blocks within %s"
+                            .formatted(GoDuration.format(wait)));
+        }
+        return own.copies.purge();
     }
 
     /**

@@ -7,6 +7,7 @@ import io.tempo.core.config.LiveStoreConfig;
 import io.tempo.core.config.RetentionConfig;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.LoadedConfig;
+import io.tempo.core.storage.blocks.BlockListPoller;
 
 import java.time.Duration;
 
@@ -105,6 +106,11 @@ public record SchedulerSettings(
                 live.completeBlockTimeout().plus(live.blockReclaimGrace()),
                 poll.multipliedBy(POLLS),
                 config.target() == Target.ALL);
+    }
+
+    /** How long other processes may trust a block list that lacks a new block. */
+    public Duration listValidity() {
+        return BlockListPoller.reliableFor(/* interval= */ receivedBlocksInterval);
     }
 
     /** A tenant whose newest block ended this long ago has stopped sending spans. */

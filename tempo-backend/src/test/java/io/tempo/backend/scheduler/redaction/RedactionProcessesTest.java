@@ -33,6 +33,7 @@ final class RedactionProcessesTest {
 
     private static final Duration SILENCE = Duration.ofMinutes(5);
     private static final Duration LIST_PROPAGATION = Duration.ofMinutes(4);
+    private static final Duration LIST_VALIDITY = Duration.ofMinutes(3);
     private static final Duration LIVE_STORE_COPIES = Duration.ofMinutes(24);
     private static final Instance SELF = new Instance("a", new UUID(0, 1), true);
 
@@ -160,6 +161,52 @@ final class RedactionProcessesTest {
 
         runBoth();
         assertThat(redactions.state()).isEqualTo(State.DELETING);
+    }
+
+    @Test
+    void aReplicaThatStartsAfterTheRewriteKeepsItsCopiesUntilTheOthersListThem()
+            throws IOException {
+        redactions.blockWithTrace();
+        redactions.submit(BY_ID);
+        redactions.run();
+        assertThat(redactions.state()).isEqualTo(State.DELETING);
+        ofOther.received = 1;
+        ofOther.stored = 1;
+        knowMembers(true, join("b", false));
+
+        kit.pass(LIST_VALIDITY.minusSeconds(1));
+        runBoth();
+        assertThat(ofOther.purged).isZero();
+        assertThat(waitingFor()).contains("the other replicas list its new blocks within 3m0s");
+
+        kit.pass(Duration.ofSeconds(1));
+        runBoth();
+        assertThat(ofOther.purged).isOne();
+    }
+
+    @Test
+    void aReplicaThatFlushedBeforeTheRewriteDeletesItsCopiesAtOnce() throws IOException {
+        ofOther.received = 1;
+        ofOther.stored = 1;
+        knowMembers(true, join("b", false));
+        redactions.submit(BY_ID);
+
+        runBoth();
+
+        assertThat(ofOther.purged).isOne();
+    }
+
+    @Test
+    void aSingleProcessThatStartsAfterTheRewriteDeletesItsCopiesAtOnce() throws IOException {
+        redactions.blockWithTrace();
+        redactions.submit(BY_ID);
+        redactions.run();
+        ofOther.received = 1;
+        ofOther.stored = 1;
+
+        other.report(redactions);
+
+        assertThat(ofOther.purged).isOne();
     }
 
     @Test
