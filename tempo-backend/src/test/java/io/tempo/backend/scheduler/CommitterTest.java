@@ -118,6 +118,16 @@ final class CommitterTest {
     }
 
     @Test
+    void theRewriteOfAnExpiredBlockHasABackupOfItsMeta() throws IOException {
+        kit.put(kit.markCompacted(input), ExpiredBlocks.MARKER, "{}");
+
+        committer.finish(begin(JobKind.REDACTION, output));
+
+        assertThat(kit.objects.get(key(output, BlockStore.META_COPY)))
+                .isEqualTo(kit.objects.get(key(output, BlockStore.COMPACTED_META)));
+    }
+
+    @Test
     void theRewriteOfAnExpiredBlockIsExpiredAlsoAfterARetry() throws IOException {
         kit.put(kit.markCompacted(input), ExpiredBlocks.MARKER, "{}");
         Commit commit = begin(JobKind.REDACTION, output);

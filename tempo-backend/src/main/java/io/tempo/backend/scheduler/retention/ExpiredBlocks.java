@@ -197,8 +197,10 @@ public final class ExpiredBlocks {
     /** Publishes the rewrite of an expired block, also as expired. Idempotent. */
     public void publish(TenantId tenant, BlockMeta block, Expiry expiry) throws IOException {
         write(tenant, block.blockId(), expiry);
-        String meta = BlockStore.key(tenant, block.blockId(), BlockStore.COMPACTED_META);
-        store.objects().put(meta, BlockMetaJson.write(block));
+        byte[] meta = BlockMetaJson.write(block);
+        for (String name : List.of(BlockStore.COMPACTED_META, BlockStore.META_COPY)) {
+            store.objects().put(BlockStore.key(tenant, block.blockId(), name), meta);
+        }
         listAsExpired(tenant, block, expiry);
     }
 
