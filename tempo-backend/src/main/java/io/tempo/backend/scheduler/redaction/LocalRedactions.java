@@ -125,7 +125,7 @@ public final class LocalRedactions {
         if (own.lateCopiesNanos.isPresent()
                 && !context.clocks().hasPassed(wait, own.lateCopiesNanos.getAsLong())) {
             return Optional.of(
-                    "this replica started after the rewrite, and the other replicas list its new blocks within %s"
+                    "a replica that has just started keeps its copies for %s, until the others have listed its new blocks"
                             .formatted(GoDuration.format(wait)));
         }
         return own.copies.purge();

@@ -361,6 +361,10 @@ public final class RedactionRun {
                                 report -> round.equals(report.refreshed()),
                                 "refreshed its block list");
         if (obstacle.isEmpty()) {
+            if (context.recent().instances().isPresent()) {
+                // A replica may have joined and flushed during the last refresh.
+                parts.refresh().run();
+            }
             if (traces.keepLaterSpans()) {
                 earlier.store();
             }

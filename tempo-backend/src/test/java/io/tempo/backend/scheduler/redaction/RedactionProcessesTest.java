@@ -1,6 +1,7 @@
 package io.tempo.backend.scheduler.redaction;
 
 import static io.tempo.backend.scheduler.redaction.RedactionKit.BY_ID;
+import static io.tempo.backend.scheduler.state.SchedulerKit.TENANT;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
@@ -13,6 +14,7 @@ import io.tempo.backend.scheduler.state.BlockListRefresh;
 import io.tempo.backend.scheduler.state.SchedulerKit;
 import io.tempo.backend.scheduler.state.ScriptedRecentSpans;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -177,7 +179,7 @@ final class RedactionProcessesTest {
         kit.pass(LIST_VALIDITY.minusSeconds(1));
         runBoth();
         assertThat(ofOther.purged).isZero();
-        assertThat(waitingFor()).contains("the other replicas list its new blocks within 3m0s");
+        assertThat(waitingFor()).contains("keeps its copies for 3m0s");
 
         kit.pass(Duration.ofSeconds(1));
         runBoth();
@@ -194,6 +196,21 @@ final class RedactionProcessesTest {
         runBoth();
 
         assertThat(ofOther.purged).isOne();
+    }
+
+    @Test
+    void theLeaseHolderListsTheBlocksOfAReplicaThatJoinedDuringItsRefresh() throws IOException {
+        knowMembers(true, join("b", false));
+        redactions.submit(BY_ID);
+        other.report(redactions);
+        redactions.run();
+        BlockMeta flushed = kit.meta(TENANT, "vParquet5", kit.clock.instant(), 0);
+        kit.put(flushed, BlockStore.DATA, "data");
+        kit.store.publish(flushed);
+
+        runBoth();
+
+        assertThat(kit.list.blocks(TENANT).live()).contains(flushed);
     }
 
     @Test
