@@ -66,6 +66,10 @@ final class StoreEvents {
     private BiPredicate<String, String> someRequests() {
         long salt = model.random.nextLong();
         return (operation, key) -> {
+            if (key.startsWith("@peers/trial-")) {
+                // A replica that restarts after a crash would exit, and the model has no retry.
+                return false;
+            }
             String kind = operation + key.substring(key.lastIndexOf('/') + 1);
             return new Random(salt * 31 + kind.hashCode() * 0x9e3779b9L).nextInt(12) == 0;
         };
