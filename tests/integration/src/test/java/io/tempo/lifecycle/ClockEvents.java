@@ -1,5 +1,7 @@
 package io.tempo.lifecycle;
 
+import com.google.common.collect.Comparators;
+
 import io.tempo.lifecycle.ModelSpan.State;
 import io.tempo.simulation.Deployment.Mode;
 import io.tempo.simulation.Machine;
@@ -31,7 +33,12 @@ final class ClockEvents {
     }
 
     void setAhead() {
-        jump(someError());
+        Duration error = someError();
+        if (model.deployment.mode().hasReplicas() && model.hasShortIntervals()) {
+            // More than a day would count their copies of deleted blocks twice; see docs/peers.md.
+            error = Comparators.min(error, Duration.ofHours(20));
+        }
+        jump(error);
     }
 
     void setBack() {

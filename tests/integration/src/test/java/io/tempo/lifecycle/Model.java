@@ -116,6 +116,10 @@ final class Model implements AutoCloseable {
         deployment = new Deployment(simulation, mode, settings, overrides(Map.of()));
     }
 
+    boolean hasShortIntervals() {
+        return intervals.equals(Intervals.SHORT);
+    }
+
     // ---- choices ----
 
     <T> T pick(List<T> choices) {
