@@ -70,6 +70,8 @@ final class Pit {
                 "org.pitest.mutationtest.commandline.MutationCoverageReport",
                 "--classPathFile=" + classPath,
                 "--includeLaunchClasspath=false",
+                // One JVM for all mutants of a large class fills its heap, and blames any of them.
+                "--mutationUnitSize=50",
                 "--mutableCodePaths=" + group.module().resolve("target/classes").toAbsolutePath(),
                 "--sourceDirs=" + group.sources(),
                 "--targetClasses=" + String.join(",", classes),
