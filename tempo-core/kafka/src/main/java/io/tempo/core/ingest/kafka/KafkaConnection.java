@@ -19,6 +19,7 @@ import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -78,7 +79,7 @@ final class KafkaConnection implements AutoCloseable {
     private final Thread connector;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
-    private final ReplicationCheck replication;
+    private final TopicCheck check;
     private volatile Link link;
 
     /**
@@ -86,6 +87,9 @@ final class KafkaConnection implements AutoCloseable {
      * which can cost a request to a token service.
      */
     private AdminSession session;
+
+    /** As the connector last saw it. */
+    private SpanLogTopic topic;
 
     /** Null if there is none. */
     private volatile String problem = "not connected yet";
@@ -103,7 +107,7 @@ final class KafkaConnection implements AutoCloseable {
         this.kafka = kafka;
         this.bufferBytes = bufferBytes;
         settings = ProducerSettings.of(kafka, bufferBytes);
-        replication = new ReplicationCheck(kafka);
+        check = new TopicCheck(kafka, System::nanoTime);
         connector = Thread.ofVirtual().name("span-log-connector").start(this::keepConnected);
     }
 
@@ -134,6 +138,11 @@ final class KafkaConnection implements AutoCloseable {
                 ? null
                 : "cannot write to the span log (topic %s at %s): %s"
                         .formatted(kafka.topic(), String.join(",", kafka.address()), what);
+    }
+
+    /** As {@link TopicCheck#problem}. */
+    Optional<String> topicProblem() {
+        return check.problem();
     }
 
     /** Tells that a record was acknowledged. */
@@ -207,6 +216,7 @@ final class KafkaConnection implements AutoCloseable {
             while (!closed) {
                 long silence = SILENCE_NANOS - (System.nanoTime() - heardNanos);
                 if (link != null && !doubtful && silence > 0) {
+                    check.runIfDue(session.admin(), topic);
                     changed.awaitNanos(silence);
                     continue;
                 }
@@ -260,9 +270,8 @@ final class KafkaConnection implements AutoCloseable {
             if (session == null) {
                 session = new AdminSession(clients, kafka);
             }
-            SpanLogTopic topic = SpanLogTopic.ensure(session.admin(), kafka);
+            topic = SpanLogTopic.ensure(session.admin(), kafka);
             topic.awaitLeaders(session.admin(), kafka);
-            replication.start(session.admin(), topic);
             int batchBytes = ProducerSettings.batchBytes(kafka, bufferBytes, topic.partitions());
             // With many more partitions, the batches of the old producer would exhaust its buffer.
             if (had != null && had.batchBytes <= 4 * batchBytes) {

@@ -20,6 +20,7 @@ import org.apache.kafka.common.header.Header;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -92,6 +93,11 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
     /** Why no push can succeed now; null if brokers and topic answer, as far as is known. */
     public String unreadyReason() {
         return connection.unreadyReason();
+    }
+
+    /** Says that the topic is compacted, and so loses spans; checked each minute. Does not block. */
+    public Optional<String> topicProblem() {
+        return connection.topicProblem();
     }
 
     /** Bytes of records that wait for the brokers. */

@@ -59,7 +59,7 @@ public final class SpanLogAdmin implements AutoCloseable {
     private final IngestConfig.Kafka kafka;
     private final KafkaClients clients;
     private final BrokerContact contact;
-    private final ReplicationCheck replication;
+    private final TopicCheck check;
     private Admin admin;
     private boolean closed;
     private volatile SpanLogTopic topic;
@@ -74,7 +74,7 @@ public final class SpanLogAdmin implements AutoCloseable {
         this.kafka = kafka;
         this.clients = clients;
         this.contact = new BrokerContact(String.join(",", kafka.address()), nanoTime);
-        this.replication = new ReplicationCheck(kafka);
+        this.check = new TopicCheck(kafka, nanoTime);
     }
 
     /** Why the recent requests have reached no broker; empty if one has. Does not block. */
@@ -117,7 +117,7 @@ public final class SpanLogAdmin implements AutoCloseable {
     /** Creates the topic if it is missing; see {@link SpanLogTopic#ensure}. */
     public SpanLogTopic ensureTopic() throws InterruptedException {
         SpanLogTopic found = topic(SpanLogTopic::ensure);
-        replication.start(admin(), found);
+        check.runIfDue(admin(), found);
         return found;
     }
 

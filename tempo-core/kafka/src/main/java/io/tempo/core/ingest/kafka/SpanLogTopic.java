@@ -3,32 +3,21 @@ package io.tempo.core.ingest.kafka;
 import io.tempo.core.config.IngestConfig;
 
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.config.TopicConfig;
-import org.apache.kafka.common.errors.InvalidConfigurationException;
-import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.LeaderNotAvailableException;
-import org.apache.kafka.common.errors.PolicyViolationException;
-import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
-import org.apache.kafka.common.record.TimestampType;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Collectors;
 
 /**
  * The topic of the span log, as the brokers describe it.
@@ -40,15 +29,9 @@ import java.util.stream.Collectors;
  */
 public record SpanLogTopic(Uuid id, int partitions, int replicas) {
 
-    private static final Logger log = LoggerFactory.getLogger(SpanLogTopic.class);
-
     /**
      * Asks the brokers for the topic, and creates it if there is none and the configuration allows
-     * to: with the configured partitions, or the brokers' default if that is not positive, room for
-     * the largest record, and the brokers' time in its records: sections are cut by it, and a clock
-     * that is wrong at one of many distributors would cut them all. Brokers whose policy forbids
-     * one of these settings make the topic without it. Processes that do this at the same time end
-     * up with one topic.
+     * to; see {@link TopicCreation}. Processes that do this at the same time end up with one topic.
      *
      * @throws ExecutionException what the brokers, or the way to them, failed with
      * @throws TimeoutException if the brokers do not answer in time
@@ -63,7 +46,7 @@ public record SpanLogTopic(Uuid id, int partitions, int replicas) {
                 throw e;
             }
         }
-        create(admin, kafka);
+        new TopicCreation(admin, kafka).run();
         return find(admin, kafka);
     }
 
@@ -92,77 +75,6 @@ public record SpanLogTopic(Uuid id, int partitions, int replicas) {
             throws ExecutionException, TimeoutException, InterruptedException {
         return get(admin.describeTopics(List.of(kafka.topic())).allTopicNames(), kafka)
                 .get(kafka.topic());
-    }
-
-    /** A setting that a topic is to have, and what it means if it may not. */
-    private record Wanted(String name, String value, String without) {}
-
-    private static void create(Admin admin, IngestConfig.Kafka kafka)
-            throws ExecutionException, TimeoutException, InterruptedException {
-        Wanted time =
-                new Wanted(
-                        TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG,
-                        TimestampType.LOG_APPEND_TIME.name,
-                        "records carry the distributors' timestamps, so a distributor "
-                                + "whose clock is ahead delays blocks");
-        Wanted size =
-                new Wanted(
-                        TopicConfig.MAX_MESSAGE_BYTES_CONFIG,
-                        Integer.toString(RecordSizes.of(kafka).message()),
-                        "oversized records are split and sent again, and a single "
-                                + "oversized span is refused");
-        // The time first: it cannot be made up for.
-        List<List<Wanted>> choices =
-                List.of(List.of(time, size), List.of(time), List.of(size), List.of());
-        for (List<Wanted> settings : choices) {
-            try {
-                create(admin, kafka, settings);
-                for (Wanted wanted : List.of(time, size)) {
-                    if (!settings.contains(wanted)) {
-                        log.warn(
-                                "the brokers do not allow topic {} to have {}={}: {}",
-                                kafka.topic(),
-                                wanted.name,
-                                wanted.value,
-                                wanted.without);
-                    }
-                }
-                return;
-            } catch (ExecutionException e) {
-                if (e.getCause() instanceof TopicExistsException) {
-                    return;
-                }
-                if (settings.isEmpty() || !isForbidden(e.getCause())) {
-                    throw e;
-                }
-                log.info(
-                        "cannot create topic {} with {}: {}",
-                        kafka.topic(),
-                        settings.stream().map(Wanted::name).toList(),
-                        e.getCause().getMessage());
-            }
-        }
-    }
-
-    private static boolean isForbidden(Throwable cause) {
-        return cause instanceof PolicyViolationException
-                || cause instanceof InvalidConfigurationException
-                || cause instanceof InvalidRequestException;
-    }
-
-    private static void create(Admin admin, IngestConfig.Kafka kafka, List<Wanted> settings)
-            throws ExecutionException, TimeoutException, InterruptedException {
-        int partitions = kafka.autoCreateTopicDefaultPartitions();
-        NewTopic topic =
-                new NewTopic(
-                                kafka.topic(),
-                                partitions > 0 ? Optional.of(partitions) : Optional.empty(),
-                                Optional.empty())
-                        .configs(
-                                settings.stream()
-                                        .collect(Collectors.toMap(Wanted::name, Wanted::value)));
-        get(admin.createTopics(List.of(topic)).all(), kafka);
-        log.info("created topic {} for the span log", kafka.topic());
     }
 
     /**
@@ -197,7 +109,7 @@ public record SpanLogTopic(Uuid id, int partitions, int replicas) {
         return cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
     }
 
-    private static <T> T get(KafkaFuture<T> answer, IngestConfig.Kafka kafka)
+    static <T> T get(KafkaFuture<T> answer, IngestConfig.Kafka kafka)
             throws ExecutionException, TimeoutException, InterruptedException {
         return answer.get(AdminSession.answerTime(kafka).toMillis(), TimeUnit.MILLISECONDS);
     }

@@ -1,5 +1,6 @@
 package io.tempo.core.testing.kafka;
 
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.PartitionInfo;
@@ -11,7 +12,6 @@ import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.errors.DisconnectException;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.LeaderNotAvailableException;
-import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.protocol.Errors;
@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * The brokers' state: topics, groups and permissions. Guarded by the lock of its {@link Timeline}.
@@ -34,7 +35,8 @@ final class Cluster {
     final Set<AclBinding> acls = new HashSet<>();
     private final Map<String, Topic> topics = new TreeMap<>();
     private final Map<String, ConsumerGroup> groups = new TreeMap<>();
-    private final Set<String> forbiddenSettings = new HashSet<>();
+    private final List<Consumer<NewTopic>> policies = new ArrayList<>();
+    private int brokers = 1;
     private boolean searchesWithinBatches = true;
     private long offsetRetentionMillis = Long.MAX_VALUE / 2;
     private boolean up = true;
@@ -149,27 +151,36 @@ final class Cluster {
         return log.find(timestamp, searchesWithinBatches);
     }
 
-    /** No topic may be made with this setting from now on. */
-    void forbidSetting(String name) {
-        forbiddenSettings.add(name);
+    /** Adds a check of new topics, which throws to refuse one. */
+    void addPolicy(Consumer<NewTopic> policy) {
+        policies.add(policy);
+    }
+
+    int brokers() {
+        return brokers;
+    }
+
+    void brokers(int count) {
+        brokers = count;
     }
 
     /**
      * Makes a topic.
      *
      * @throws TopicExistsException if there is one of this name
-     * @throws PolicyViolationException if it may not have one of these settings
      */
-    Topic create(String name, int partitions, Map<String, String> configs) {
+    Topic create(NewTopic wanted, int partitions) {
+        String name = wanted.name();
         if (topics().containsKey(name)) {
             throw new TopicExistsException("Topic '%s' already exists.".formatted(name));
         }
-        for (String setting : configs.keySet()) {
-            if (forbiddenSettings.contains(setting)) {
-                throw new PolicyViolationException("%s may not be set".formatted(setting));
-            }
+        int replicas = Math.max(1, wanted.replicationFactor());
+        if (replicas > brokers) {
+            throw Errors.INVALID_REPLICATION_FACTOR.exception();
         }
-        Topic topic = new Topic(name, new Uuid(1, ++topicsMade), partitions, configs);
+        policies.forEach(policy -> policy.accept(wanted));
+        Map<String, String> configs = wanted.configs() == null ? Map.of() : wanted.configs();
+        Topic topic = new Topic(name, new Uuid(1, ++topicsMade), partitions, replicas, configs);
         topics.put(name, topic);
         time.changed();
         return topic;

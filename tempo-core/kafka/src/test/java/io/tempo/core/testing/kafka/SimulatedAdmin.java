@@ -2,6 +2,8 @@ package io.tempo.core.testing.kafka;
 
 import org.apache.kafka.clients.admin.AbstractOptions;
 import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.CreatePartitionsOptions;
 import org.apache.kafka.clients.admin.CreatePartitionsResult;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
@@ -14,6 +16,8 @@ import org.apache.kafka.clients.admin.DeleteTopicsResult;
 import org.apache.kafka.clients.admin.DeletedRecords;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeClusterResult;
+import org.apache.kafka.clients.admin.DescribeConfigsOptions;
+import org.apache.kafka.clients.admin.DescribeConfigsResult;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsResult;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
@@ -35,9 +39,11 @@ import org.apache.kafka.common.TopicCollection;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.ConfigResource;
 
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -111,11 +117,7 @@ class SimulatedAdmin implements SimulatedClient {
                 wanted.replicasAssignments() == null
                         ? Math.max(1, wanted.numPartitions())
                         : wanted.replicasAssignments().size();
-        Topic topic =
-                cluster.create(
-                        wanted.name(),
-                        partitions,
-                        wanted.configs() == null ? Map.of() : wanted.configs());
+        Topic topic = cluster.create(wanted, partitions);
         return new TopicMetadataAndConfig(topic.id(), partitions, 1, null);
     }
 
@@ -197,8 +199,24 @@ class SimulatedAdmin implements SimulatedClient {
                 List.of(partition.inSyncReplicas()));
     }
 
+    public DescribeConfigsResult describeConfigs(
+            Collection<ConfigResource> topics, DescribeConfigsOptions options) {
+        return AdminResults.make(DescribeConfigsResult.class, each(topics, options, this::config));
+    }
+
+    private Config config(ConfigResource topic) {
+        return new Config(
+                AdminQuestions.atOnce(() -> cluster.topic(topic.name()))
+                        .configs()
+                        .entrySet()
+                        .stream()
+                        .map(setting -> new ConfigEntry(setting.getKey(), setting.getValue()))
+                        .toList());
+    }
+
     public DescribeClusterResult describeCluster(DescribeClusterOptions options) {
-        KafkaFuture<Collection<Node>> nodes = one(options, () -> List.of(cluster.node));
+        KafkaFuture<Collection<Node>> nodes =
+                one(options, () -> Collections.nCopies(cluster.brokers(), cluster.node));
         KafkaFuture<Node> controller = one(options, () -> cluster.node);
         KafkaFuture<String> id =
                 one(options, () -> cluster.metadata().clusterResource().clusterId());

@@ -5,10 +5,12 @@ import io.tempo.core.testing.BatchDamage;
 import io.tempo.core.testing.KafkaServer;
 
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.PolicyViolationException;
 
 import java.time.Clock;
 import java.time.Duration;
@@ -274,7 +276,22 @@ public final class SimulatedKafka implements KafkaClients, KafkaServer {
 
     /** A policy of the brokers refuses topics that are made with this setting. */
     public void forbidTopicSetting(String name) {
-        time.locked(() -> cluster.forbidSetting(name));
+        topicPolicy(
+                topic -> {
+                    if (topic.configs() != null && topic.configs().containsKey(name)) {
+                        throw new PolicyViolationException("%s may not be set".formatted(name));
+                    }
+                });
+    }
+
+    /** Adds a policy of the brokers, which throws to refuse a new topic. */
+    public void topicPolicy(java.util.function.Consumer<NewTopic> policy) {
+        time.locked(() -> cluster.addPolicy(policy));
+    }
+
+    /** How many brokers are listed, and so how many replicas a topic can have. All act as one. */
+    public void brokers(int count) {
+        time.locked(() -> cluster.brokers(count));
     }
 
     /** Changes the {@code max.message.bytes} of a topic. */

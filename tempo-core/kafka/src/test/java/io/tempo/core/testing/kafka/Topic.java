@@ -7,6 +7,7 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.record.TimestampType;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 
@@ -18,10 +19,14 @@ final class Topic {
     private final String name;
     private final Uuid id;
     private final TimestampType timestampType;
+    private final int replicaCount;
+    private final Map<String, String> configs;
     private int maxMessageBytes;
     private final List<PartitionLog> partitions = new ArrayList<>();
 
-    Topic(String name, Uuid id, int partitionCount, Map<String, String> configs) {
+    Topic(String name, Uuid id, int partitionCount, int replicas, Map<String, String> configs) {
+        this.replicaCount = replicas;
+        this.configs = Map.copyOf(configs);
         this.name = name;
         this.id = id;
         this.timestampType =
@@ -48,6 +53,11 @@ final class Topic {
         return id;
     }
 
+    /** The settings that it was created with. */
+    Map<String, String> configs() {
+        return configs;
+    }
+
     TimestampType timestampType() {
         return timestampType;
     }
@@ -67,7 +77,7 @@ final class Topic {
 
     /** As clients see it. */
     List<PartitionInfo> describe(Node broker) {
-        Node[] replicas = {broker};
+        Node[] replicas = Collections.nCopies(replicaCount, broker).toArray(Node[]::new);
         List<PartitionInfo> all = new ArrayList<>();
         for (int p = 0; p < partitions.size(); p++) {
             boolean led = partitions.get(p).isLed();
