@@ -62,7 +62,7 @@ storage:
 
 overrides:
   defaults:
-    # These default limits apply to each tenant; raise them for a large one.
+    # With multitenancy, these limits apply to each tenant; raise them for a large one.
     # ingestion: {rate_limit_bytes: 30000000, burst_size_bytes: 30000000}
     # For -target=metrics-generator: docs/metrics-from-traces.md
     metrics_generator:

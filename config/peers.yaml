@@ -8,8 +8,9 @@ peers:
   enabled: true
   # Spans are in the bucket before they are acknowledged, so no disk has to survive.
   # That is four writes per second however few spans arrive: about $52 a month per replica at S3's prices, or $13
-  # with log_interval: 1s. With log: local and persistent disks there are no such writes.
-  log: bucket
+  # with log_interval: 1s. With log: local and persistent disks there are no such writes, but a lost
+  # machine loses its recent spans.
+  # log: bucket
 
 # Time for the load balancer to notice that a replica is stopping.
 shutdown_delay: 5s
@@ -42,12 +43,8 @@ storage:
 
 overrides:
   defaults:
-    ingestion:
-      # The limit is shared by all replicas.
-      rate_strategy: global
-      rate_limit_bytes: 100000000
-      # Live traces of a tenant on each replica; 0 for no limit.
-      # max_traces_per_user: 10000
+    # A rate limit in bytes per second, shared by all replicas. Without one, only memory slows senders.
+    # ingestion: {rate_strategy: global, rate_limit_bytes: 100000000}
     metrics_generator:
       # Scrape /generator/metrics of each replica, not through the load balancer.
       processors: [service-graphs, span-metrics]

@@ -9,10 +9,11 @@
 # multitenancy_enabled: false
 
 server:
-  # The HTTP API, Grafana's data source and the web UI. With a configuration file, they listen on all
-  # interfaces unless an address is given.
+  # The HTTP API, Grafana's data source and the web UI. They listen on all interfaces, because the
+  # receivers below do, unless an address is given.
   http_listen_port: 3200
   # http_listen_address: localhost
+  # grpc_listen_address: localhost
   # grpc_listen_port: 9095
   # log_level: info
   # log_format: logfmt
@@ -26,7 +27,7 @@ distributor:
         http:
           endpoint: "0.0.0.0:4318"
   # Longer attribute keys and values are truncated.
-  # max_attribute_bytes: 2048
+  # max_attribute_bytes: 4000000
   # Accepts OTLP logs, and attaches their exceptions to the spans in which they were logged.
   # exceptions_from_logs: true
 
@@ -55,9 +56,9 @@ backend_worker:
 live_store:
   wal:
     path: ./tempo-data/live-store/traces
-    # A power failure loses at most this much. 0s forces each request to the disk before it is
-    # acknowledged. A killed process loses nothing either way.
-    # fsync_interval: 500ms
+    # 0s forces each request to the disk before it is acknowledged. With an interval, senders do not
+    # wait for a slow disk, and a power failure loses that much.
+    # fsync_interval: 0s
   shutdown_marker_dir: ./tempo-data/live-store/shutdown-marker
   # How long a finished block is also kept here, where it is searched fastest.
   # complete_block_timeout: 20m
@@ -66,16 +67,12 @@ live_store:
 
 overrides:
   defaults:
-    ingestion:
-      # The rate limit in bytes per second, and its burst. These values are practically unlimited;
-      # the defaults are 30000000 each.
-      rate_limit_bytes: 10000000000
-      burst_size_bytes: 10000000000
-      # Live traces, which still receive spans; 0 for no limit. The default is 10000.
-      max_traces_per_user: 0
+    # With multitenancy, each tenant has these limits: bytes per second, bytes at once, and traces that
+    # still receive spans. Otherwise only memory slows senders.
+    # ingestion: {rate_limit_bytes: 30000000, burst_size_bytes: 30000000, max_traces_per_user: 10000}
     # Spans of a trace that exceeds this size are discarded. If set, it also truncates lookups by ID.
     # global:
-    #   max_bytes_per_trace: 5000000
+    #   max_bytes_per_trace: 250000000
     metrics_generator:
       # Span metrics, at /generator/metrics for Prometheus to scrape: docs/metrics-from-traces.md
       processors: [service-graphs, span-metrics]

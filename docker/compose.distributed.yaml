@@ -64,7 +64,8 @@ services:
 
   query-frontend:
     <<: *component
-    command: ["-target=query-frontend", "-config.file=/etc/tempo/tempo.yaml", "-config.expand-env"]
+    # redaction_enabled, since the host is not local to a container. Ports are published on 127.0.0.1 only.
+    command: ["-target=query-frontend", "-config.file=/etc/tempo/tempo.yaml", "-config.expand-env", "-redaction-enabled=true"]
     ports: ["127.0.0.1:3200:3200"]
 
   querier-0:

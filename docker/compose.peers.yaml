@@ -11,7 +11,8 @@ x-instance: &instance
   pull_policy: never  # built by tempo-1
   restart: unless-stopped
   stop_grace_period: 90s
-  command: ["-config.file=/etc/tempo/tempo.yaml", "-config.expand-env"]
+  # redaction_enabled, since the host is not local to a container. Ports are published on 127.0.0.1 only.
+  command: ["-config.file=/etc/tempo/tempo.yaml", "-config.expand-env", "-redaction-enabled=true"]
   environment:
     S3_ENDPOINT: minio:9000
     S3_BUCKET: tempo

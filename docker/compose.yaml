@@ -12,7 +12,8 @@ services:
     pull_policy: build
     restart: unless-stopped
     stop_grace_period: 90s
-    command: ["-config.file=/etc/tempo/tempo.yaml"]
+    # redaction_enabled, since the host is not local to a container. Ports are published on 127.0.0.1 only.
+    command: ["-config.file=/etc/tempo/tempo.yaml", "-redaction-enabled=true"]
     volumes:
       - ../config/single-process.yaml:/etc/tempo/tempo.yaml:ro
       - tempo-data:/var/tempo

@@ -22,6 +22,8 @@ fi
 options=$(env -u JAVA_TOOL_OPTIONS -u JDK_JAVA_OPTIONS -u _JAVA_OPTIONS \
     java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -cp "$jar" io.tempo.launcher.ImageOptions \
     $limited "$JAVA_OPTS" "$JAVA_TOOL_OPTIONS $JDK_JAVA_OPTIONS $_JAVA_OPTIONS" "$@")
+# The API then listens on all interfaces by default, since no client reaches the container's localhost.
+export TEMPO_IN_IMAGE=true
 # By default, glibc keeps freed memory in eight arenas for each processor of the host.
 export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-4}"
 IFS='

@@ -36,7 +36,8 @@ podSecurityContext:
 serviceAccount:
   annotations: {}    # for a cloud's workload identity
 
-# For single and peers. Without volumes, peers keep their log in the bucket: about $52 a month each.
+# For single and peers. Peers keep their log in the bucket, for about $52 a month each, so they need
+# volumes only with config.peers.log: local.
 persistence:
   enabled: true
   # Without a bucket, the oldest blocks expire when all take 70% of it, unless
@@ -90,7 +91,7 @@ monitoring:
   alerts: false
   dashboard: false     # a ConfigMap for Grafana's sidecar
   labels: {}           # by which your Prometheus selects monitors and rules
-  tokenSecret: ""      # with config.auth: a secret whose key "token" may read the metrics
+  tokenSecret: ""      # with config.auth: a secret whose key "token" may read the metrics; required with multitenancy
   # With config.server.http_tls_config: the PodMonitor's tlsConfig, such as serverName and ca.
   # If it is empty, Prometheus does not verify the certificate.
   tlsConfig: {}

@@ -62,7 +62,7 @@ overrides:
 shutdown_delay: 5s
 {{- end }}
 {{- if eq .Values.mode "peers" }}
-peers: {enabled: true, log: {{ ternary "local" "bucket" .Values.persistence.enabled }}}
+peers: {enabled: true, log: bucket}
 {{- else if eq .Values.mode "components" }}
 ingest:
   kafka: {topic: tempo}
@@ -100,13 +100,6 @@ backend_worker:
     {{- $bytes := max (include "tempo.bytes" .Values.persistence.size) (include "tempo.bytes" $claim) }}
     {{- $limit := printf "%dMiB" (div (mul $bytes 7) 10485760) }}
     {{- $config = mergeOverwrite $config (dict "backend_worker" (dict "compaction" (dict "max_bytes" $limit))) }}
-  {{- end }}
-{{- end }}
-{{- if not (or $config.multitenancy_enabled $config.auth_enabled) }}
-  {{- /* The limit protects tenants from each other. Within one, a burst would make other services drop spans. */}}
-  {{- $ingestion := dig "overrides" "defaults" "ingestion" dict $config | default dict }}
-  {{- if not (hasKey $ingestion "max_traces_per_user") }}
-    {{- $_ := set $config.overrides.defaults "ingestion" (set $ingestion "max_traces_per_user" 0) }}
   {{- end }}
 {{- end }}
 {{- toYaml $config }}

@@ -10,6 +10,16 @@ authorization: {credentials: {name: {{ . }}, key: token}}
 {{- end }}
 
 {{- if .Values.monitoring.podMonitor }}
+{{- $config := include "tempo.config" . | fromYaml }}
+{{- $auth := $config.auth | default dict }}
+{{- /* As the server decides it. */}}
+{{- $protected := and (or $auth.tokens_file $auth.oidc) (or $config.multitenancy_enabled $config.auth_enabled) }}
+{{- if kindIs "bool" $auth.protect_metrics }}
+  {{- $protected = $auth.protect_metrics }}
+{{- end }}
+{{- if and $protected (not .Values.monitoring.tokenSecret) }}
+  {{- fail "monitoring.podMonitor needs monitoring.tokenSecret, since /metrics needs a token: name a secret whose key token has the role read for all tenants, or set config.auth.protect_metrics to false" }}
+{{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor

@@ -6,6 +6,7 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.StorageBackend;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.files.FileTrees;
 
@@ -35,9 +36,10 @@ final class Demo implements Server.Companion {
     /**
      * Runs until the process is told to end; returns the exit code.
      *
-     * @param config loaded from {@code flags}, the server's flags
+     * @param loaded from {@code flags}, the server's flags
      */
-    static int run(Config config, List<String> flags) {
+    static int run(LoadedConfig loaded, List<String> flags) {
+        Config config = loaded.config();
         if (config.target() != Target.ALL
                 || config.multitenancyEnabled()
                 || config.storage().trace().backend() != StorageBackend.LOCAL
@@ -61,6 +63,10 @@ final class Demo implements Server.Companion {
         List<String> arguments = new ArrayList<>();
         // Before the user's flags, which may turn it off.
         arguments.add("-query-frontend.mcp-server.enabled=true");
+        if (!loaded.positions().containsKey("live_store.wal.fsync_interval")) {
+            // No span outlasts the demo, so no request waits for the disk.
+            arguments.add("-live-store.wal.fsync-interval=500ms");
+        }
         arguments.addAll(flags);
         arguments.add("-storage.trace.local.path=" + demo.folder.resolve("blocks"));
         arguments.add("-live-store.wal.path=" + demo.folder.resolve("live-store"));

@@ -69,6 +69,12 @@ final class Server {
         boolean json = loaded.config().server().logFormat() == LogFormat.JSON;
         Consumer<String> print = json ? log::info : System.out::println;
         process.addresses().forEach(print);
+        if (loaded.config().server().httpListenAddress().equals("localhost")
+                && !loaded.positions().containsKey("server.http_listen_address")) {
+            print.accept(
+                    "only this machine can look at traces; for others, start with"
+                            + " -server.http-listen-address=0.0.0.0 and -auth.tokens-file=FILE");
+        }
         process.dataLocation().filter(_ -> companion.keepsData()).ifPresent(print);
         printChangedDefaults(loaded, print);
         process.keepLibraries();

@@ -96,7 +96,7 @@ final class TempoCommand implements Callable<Integer> {
                 Logging.configure(loaded.config().server());
                 warn(loaded.warnings());
                 yield demo
-                        ? Demo.run(loaded.config(), arguments)
+                        ? Demo.run(loaded, arguments)
                         : Server.run(loaded, Server.Companion.NONE);
             }
         };

@@ -2,6 +2,7 @@ package io.tempo.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.testing.Checkout;
 
 import org.junit.jupiter.params.ParameterizedTest;
@@ -9,6 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.List;
 
 final class ComposeFilesTest {
 
@@ -20,5 +22,13 @@ final class ComposeFilesTest {
                 .filteredOn(line -> line.contains("ports:"))
                 .isNotEmpty()
                 .allMatch(line -> line.matches(" *ports: \\[(\"127\\.0\\.0\\.1:[\\d:]+\"(, )?)+]"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"compose.yaml", "compose.peers.yaml", "compose.distributed.yaml"})
+    void acceptRedactionsFromTheirMachine(String name) {
+        String flag = "-redaction-enabled=true";
+        assertThat(Checkout.find("docker/" + name).orElseThrow()).content().contains(flag);
+        assertThat(ConfigLoader.load(List.of(flag)).config().redactionEnabled()).contains(true);
     }
 }

@@ -59,6 +59,9 @@ final class ChildServer {
                         (jar == null ? unpack() : Path.of(jar).toAbsolutePath()).toString(),
                         "-server.http-listen-port=0",
                         "-server.grpc-listen-port=0",
+                        // A test does not outlast a power failure, so it need not wait for the
+                        // disk.
+                        "-live-store.wal.fsync-interval=500ms",
                         "-server.addresses-file=" + addressesFile(),
                         "-distributor.receivers.otlp.http.endpoint=localhost:"
                                 + System.getProperty("tempo.otlp.http.port", "0"),

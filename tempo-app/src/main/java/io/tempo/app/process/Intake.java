@@ -15,6 +15,8 @@ import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.AdminRoutes;
+import io.tempo.core.server.Refusals;
+import io.tempo.core.server.RequestException;
 import io.tempo.core.server.Requester;
 import io.tempo.core.server.StatusPage;
 import io.tempo.distributor.Distributor;
@@ -57,6 +59,11 @@ final class Intake {
 
     /** Labels are values of attributes, so a token sees only those of its own tenants. */
     private HttpResponse usage(ServiceRequestContext ctx) {
+        try {
+            shell.gate().checkViewer(ctx.request().headers());
+        } catch (RequestException e) {
+            return Refusals.answer(ctx.request().headers(), e);
+        }
         Optional<Identity> caller = Requester.of(ctx).identity();
         return HttpResponse.of(
                 HttpStatus.OK,

@@ -6,6 +6,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.grpc.Status;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.tempo.app.ui.LocalUse;
 import io.tempo.core.auth.Authenticator;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.AuthConfig;
@@ -137,18 +138,31 @@ final class Security implements AutoCloseable {
     }
 
     /**
-     * Makes a server refuse new redactions, over HTTP and gRPC. Existing ones can still be read.
+     * Makes a server refuse the new redactions that {@code redaction_enabled} does not allow, over
+     * HTTP and gRPC. Existing ones can still be read.
      */
-    static void refuseRedactions(ServerBuilder server, String apiPrefix) {
-        DecoratingHttpServiceFunction refuse =
+    static void guardRedactions(ServerBuilder server, Config config, Gate gate) {
+        Optional<Boolean> enabled = config.redactionEnabled();
+        if (enabled.orElse(gate.requiresTokens())) {
+            return;
+        }
+        String reason =
+                enabled.isPresent()
+                        ? "redaction is turned off (redaction_enabled: false)"
+                        : "without tokens, a redaction is accepted only from the server's own"
+                              + " machine, at localhost and without a proxy. Set auth.tokens_file"
+                              + " and send a token with the role admin, or set redaction_enabled:"
+                              + " true to let everyone who reaches the server delete traces";
+        DecoratingHttpServiceFunction guard =
                 (next, ctx, request) ->
-                        Refusals.answer(
-                                request.headers(),
-                                new RequestException(
-                                        Status.Code.PERMISSION_DENIED,
-                                        "redaction is turned off (redaction_enabled: false)"));
-        server.routeDecorator().post(apiPrefix + "/api/redactions").build(refuse);
-        server.decorator("/tempopb.BackendScheduler/SubmitRedaction", refuse);
+                        enabled.isEmpty() && LocalUse.isLocalRequest(ctx)
+                                ? next.serve(ctx, request)
+                                : Refusals.answer(
+                                        request.headers(),
+                                        new RequestException(
+                                                Status.Code.PERMISSION_DENIED, reason));
+        server.routeDecorator().post(config.httpApiPrefix() + "/api/redactions").build(guard);
+        server.decorator("/tempopb.BackendScheduler/SubmitRedaction", guard);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.tempo.app.ui;
 
 import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.server.ListenAddress;
 
@@ -9,10 +10,10 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 
 /**
- * Recognizes a developer's use of their own server, where the web UI offers to delete all traces.
- * This only shows a button; the redaction that it submits has its own access checks.
+ * Recognizes the use of a server from its own machine. Without tokens, only such requests may
+ * submit a redaction, and only a developer's own server offers to delete all traces.
  */
-final class LocalUse {
+public final class LocalUse {
 
     private static final Pattern LOOPBACK_HOST =
             Pattern.compile("(?i)(([\\w.-]+\\.)?localhost\\.?|127(\\.\\d+){3}|\\[::1])(:\\d+)?");
@@ -33,9 +34,19 @@ final class LocalUse {
         return address != null && address.isLoopbackAddress();
     }
 
-    /** Whether a request names a loopback host, and no proxy says that it has forwarded it. */
-    static boolean isLocalRequest(RequestHeaders request) {
-        return LOOPBACK_HOST.matcher(Objects.requireNonNullElse(request.authority(), "")).matches()
+    /**
+     * Whether a request goes from a loopback address to the same address, names a loopback host,
+     * and no proxy says that it has forwarded it. The sidecar of a service mesh forwards from one
+     * loopback address to another address, and may add no header.
+     */
+    public static boolean isLocalRequest(ServiceRequestContext ctx) {
+        InetAddress client = ctx.remoteAddress().getAddress();
+        RequestHeaders request = ctx.request().headers();
+        return client.isLoopbackAddress()
+                && client.equals(ctx.localAddress().getAddress())
+                && LOOPBACK_HOST
+                        .matcher(Objects.requireNonNullElse(request.authority(), ""))
+                        .matches()
                 && request.names().stream().noneMatch(name -> FORWARDING.matcher(name).matches());
     }
 }

@@ -2,7 +2,7 @@ package io.tempo.app.ui;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.config.AuthConfig;
 import io.tempo.core.config.Config;
@@ -61,7 +61,7 @@ public final class Settings {
     }
 
     /** The settings for a tenant's request. */
-    ObjectNode json(TenantId tenant, RequestHeaders request) {
+    ObjectNode json(TenantId tenant, ServiceRequestContext request) {
         QueryLimits own = limits.apply(tenant);
         QueryFrontendConfig common = config.queryFrontend();
         ObjectNode json = JsonNodeFactory.instance.objectNode();

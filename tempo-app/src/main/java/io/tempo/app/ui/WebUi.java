@@ -132,7 +132,7 @@ public final class WebUi {
         ObjectNode json;
         try {
             TenantId tenant = requester.tenants().getFirst();
-            json = settings.json(tenant, ctx.request().headers());
+            json = settings.json(tenant, ctx);
             // Only on request, since it visits each block.
             if (ctx.queryParams().contains("stored")) {
                 boolean readsAll = requester.identity().map(Identity::hasAllTenants).orElse(true);
@@ -140,7 +140,7 @@ public final class WebUi {
             }
         } catch (RequestException noTenant) {
             // The page asks for its settings before a tenant is chosen.
-            json = settings.json(TenantId.SINGLE_TENANT, ctx.request().headers());
+            json = settings.json(TenantId.SINGLE_TENANT, ctx);
         }
         return HttpResponse.of(
                 headers(MediaType.JSON_UTF_8, "no-cache").build(),

@@ -3,14 +3,19 @@ package io.tempo.app.ui;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.RequestHeadersBuilder;
+import com.linecorp.armeria.server.ServiceRequestContext;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Where the web UI offers to delete all traces. Nothing here opens a socket. */
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+
+/** Which servers and requests are local. Nothing here opens a socket. */
 final class LocalUseTest {
 
     @ParameterizedTest
@@ -41,7 +46,8 @@ final class LocalUseTest {
         "notlocalhost, false"
     })
     void theHostIsLoopback(String host, boolean isLocal) {
-        assertThat(LocalUse.isLocalRequest(to(host).build())).isEqualTo(isLocal);
+        assertThat(LocalUse.isLocalRequest(call(to(host), "127.0.0.1", "127.0.0.1")))
+                .isEqualTo(isLocal);
     }
 
     @ParameterizedTest
@@ -55,8 +61,30 @@ final class LocalUseTest {
                 "CF-Connecting-IP"
             })
     void aForwardedRequestIsNotLocal(String header) {
-        assertThat(LocalUse.isLocalRequest(to("localhost").add(header, "127.0.0.1").build()))
-                .isFalse();
+        RequestHeadersBuilder forwarded = to("localhost").add(header, "127.0.0.1");
+        assertThat(LocalUse.isLocalRequest(call(forwarded, "127.0.0.1", "127.0.0.1"))).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "127.0.0.1, 127.0.0.1, true",
+        "::1, ::1, true",
+        "192.0.2.8, 192.0.2.7, false",
+        "192.0.2.7, 192.0.2.7, false",
+        "192.0.2.8, 127.0.0.1, false",
+        "127.0.0.6, 192.0.2.7, false"
+    })
+    void aLocalHostNameNeedsALoopbackConnection(String client, String server, boolean isLocal) {
+        assertThat(LocalUse.isLocalRequest(call(to("localhost"), client, server)))
+                .isEqualTo(isLocal);
+    }
+
+    private static ServiceRequestContext call(
+            RequestHeadersBuilder request, String client, String server) {
+        return ServiceRequestContext.builder(HttpRequest.of(request.build()))
+                .remoteAddress(new InetSocketAddress(InetAddress.ofLiteral(client), 50_000))
+                .localAddress(new InetSocketAddress(InetAddress.ofLiteral(server), 3200))
+                .build();
     }
 
     private static RequestHeadersBuilder to(String host) {

@@ -36,7 +36,6 @@ final class RunningTempo implements AutoCloseable {
                 server: {http_listen_address: localhost, http_listen_port: 0,
                   grpc_listen_address: localhost, grpc_listen_port: 0, %s}
                 distributor:
-                  max_attribute_bytes: 4000000 # as without a file, for the demo's stack traces
                   receivers:
                     otlp:
                       protocols:

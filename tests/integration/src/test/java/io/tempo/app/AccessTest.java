@@ -99,7 +99,7 @@ final class AccessTest {
     private record Caller(String name, String secret, boolean known, Set<Access> allowed) {
 
         String expected(Access access) {
-            if (access == Access.OPEN || access == Access.METRICS || allowed.contains(access)) {
+            if (access == Access.OPEN || allowed.contains(access)) {
                 return "admitted";
             }
             return known && access != Access.INTERNAL ? "forbidden" : "unauthenticated";
@@ -118,7 +118,7 @@ final class AccessTest {
         create("writer", "shop", "write", Access.WRITE);
         create("reader", "shop", "read", Access.READ, Access.MCP);
         create("admin", "shop", "admin", Access.ADMIN);
-        create("grafana", "*", "read", Access.READ, Access.MCP);
+        create("grafana", "*", "read", Access.READ, Access.MCP, Access.METRICS);
         create("operator", "*", "admin", Access.ADMIN, Access.OPERATOR);
         create("stranger", "bank", "write,read,admin");
         create("expired", "*", "write,read,admin");
@@ -236,8 +236,9 @@ final class AccessTest {
                                 .contains("\"httpPort\":" + second.httpPort()));
         for (TempoProcess peer : processes.values()) {
             assertThat(
-                            call(peer.httpPort(), HttpMethod.GET, "/metrics", "nobody", "")
+                            call(peer.httpPort(), HttpMethod.GET, "/metrics", "grafana", "")
                                     .contentUtf8())
+                    .contains("tempo_ready")
                     .doesNotContain("tempo_auth_refused_requests");
         }
         assertThat(walk(first)).contains(Access.INTERNAL);
@@ -275,9 +276,8 @@ final class AccessTest {
 
     @Test
     @FullSuite
-    void keysProtectMetricsAndTurnRedactionOff() throws Exception {
-        int port =
-                startAll(auth + "\n  protect_metrics: true\nredaction_enabled: false").httpPort();
+    void metricsNeedATokenAndAKeyTurnsRedactionOff() throws Exception {
+        int port = startAll(auth + "\nredaction_enabled: false").httpPort();
         assertThat(call(port, HttpMethod.GET, "/metrics", "nobody", "").status().code())
                 .isEqualTo(401);
         assertThat(call(port, HttpMethod.GET, "/metrics", "reader", "").status().code())
@@ -291,6 +291,57 @@ final class AccessTest {
         assertThat(refused.contentUtf8()).contains("redaction_enabled");
         assertThat(call(port, HttpMethod.GET, "/api/redactions", "admin", "").contentUtf8())
                 .isEqualTo("{\"redactions\":[]}");
+    }
+
+    @Test
+    void withoutTokensOnlyLocalClientsRedactUnlessTheKeyIsSet() throws Exception {
+        TempoProcess tempo = startAll("");
+        assertThat(redactions(tempo, "x-unrelated", "1")).containsOnly("admitted");
+        assertThat(redactions(tempo, "x-forwarded-for", "192.0.2.7")).containsOnly("forbidden");
+        assertThat(redactions(tempo, ":authority", "tempo.example")).containsOnly("forbidden");
+        RequestHeaders forwarded =
+                RequestHeaders.of(HttpMethod.POST, "/api/redactions", "via", "1.1 proxy");
+        assertThat(client(tempo.httpPort()).blocking().execute(forwarded).contentUtf8())
+                .contains("auth.tokens_file", "redaction_enabled: true");
+
+        assertThat(redactions(startAll("redaction_enabled: true"), "x-forwarded-for", "192.0.2.7"))
+                .containsOnly("admitted");
+    }
+
+    /** The outcomes of an empty redaction over HTTP, and over gRPC on both ports. */
+    private static List<String> redactions(TempoProcess tempo, String header, String value) {
+        RequestHeadersBuilder request =
+                RequestHeaders.builder(HttpMethod.POST, "/api/redactions")
+                        .add("x-scope-orgid", "shop")
+                        .add(header, value);
+        RequestHeaders http = request.build();
+        RequestHeaders grpc =
+                request.path("/tempopb.BackendScheduler/SubmitRedaction")
+                        .add("content-type", "application/grpc")
+                        .build();
+        return List.of(
+                outcome(client(tempo.httpPort()), http),
+                outcome(client(tempo.httpPort()), grpc),
+                outcome(client(tempo.grpcPort()), grpc));
+    }
+
+    @Test
+    void grafanaReadsNoPageAboutAllTenants() throws Exception {
+        WebClient client = client(startAll("").httpPort());
+        for (String path :
+                List.of(
+                        "/status/cluster",
+                        "/status/ingest",
+                        "/status/overrides",
+                        "/metrics",
+                        "/usage_metrics")) {
+            RequestHeadersBuilder request =
+                    RequestHeaders.builder(HttpMethod.GET, path).add("x-scope-orgid", "shop");
+            assertThat(outcome(client, request.build())).as(path).isEqualTo("admitted");
+            assertThat(outcome(client, request.add("user-agent", "Grafana/12.3.0").build()))
+                    .as(path)
+                    .isEqualTo("forbidden");
+        }
     }
 
     @Test

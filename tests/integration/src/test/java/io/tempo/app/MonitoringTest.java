@@ -305,6 +305,7 @@ final class MonitoringTest {
                             overrides,
                             scheduler,
                             "distributor:\n"
+                                    + "  max_attribute_bytes: 2048\n"
                                     + "  usage: {cost_attribution: {enabled: true, max_cardinality:"
                                     + " 1}}");
             Path file = Path.of(arguments.get(1).replace("-config.file=", ""));

@@ -159,6 +159,7 @@ record ReleaseStore(Path folder, long startSeconds) {
                   grpc_listen_address: 127.0.0.1, grpc_listen_port: 0}
                 distributor:
                   exceptions_from_logs: true
+                  max_attribute_bytes: 2048
                   receivers: {otlp: {protocols: {http: {endpoint: "127.0.0.1:%d"}}}}
                 backend_scheduler:
                   maintenance_interval: 500ms

@@ -65,7 +65,8 @@ public record AuthConfig(
         }
     }
 
-    static AuthConfig of(Section s) {
+    /** Reads the block. */
+    public static AuthConfig of(Section s) {
         return new AuthConfig(
                 s.text("tokens_file"),
                 s.optional("oidc").map(Oidc::of),

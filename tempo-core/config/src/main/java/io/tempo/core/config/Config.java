@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param shutdownDelay between reporting not ready and stopping
  * @param streamOverHttpEnabled whether gRPC is served on the HTTP port, too
  * @param httpApiPrefix "" or a path with a leading slash and no final one, put before the routes of the API
- * @param redactionEnabled whether new redactions are accepted
+ * @param redactionEnabled whether new redactions are accepted; if empty, they need a token or a local client
  * @param auth empty if requests need no credentials
  * @param alertmanager empty if incidents are sent nowhere
  */
@@ -25,7 +25,7 @@ public record Config(
         Duration shutdownDelay,
         boolean streamOverHttpEnabled,
         String httpApiPrefix,
-        boolean redactionEnabled,
+        Optional<Boolean> redactionEnabled,
         Optional<AuthConfig> auth,
         ServerConfig server,
         InternalServerConfig internalServer,
@@ -53,7 +53,7 @@ public record Config(
                 s.duration("shutdown_delay"),
                 s.bool("stream_over_http_enabled"),
                 s.text("http_api_prefix").replaceFirst("/+$", ""),
-                s.bool("redaction_enabled"),
+                s.optionalBool("redaction_enabled"),
                 s.optional("auth").map(AuthConfig::of),
                 ServerConfig.of(s.section("server")),
                 InternalServerConfig.of(s.section("internal_server")),

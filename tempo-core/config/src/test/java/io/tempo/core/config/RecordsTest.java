@@ -32,7 +32,7 @@ class RecordsTest {
     void soDoDefaults() {
         LoadedConfig loaded = ConfigLoader.load(List.of());
         Section section = Section.defaults(Schema.ROOT);
-        Profile.apply(section, Section.defaults(Schema.ROOT), false);
+        Profile.apply(section, Section.defaults(Schema.ROOT), false, false);
         assertThat(loaded.config()).isEqualTo(Binder.bind(Config.class, section));
     }
 

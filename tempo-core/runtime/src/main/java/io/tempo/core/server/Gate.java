@@ -204,6 +204,9 @@ public final class Gate implements DecoratingHttpServiceFunction {
     private void checkOrigin(Access access, ServiceRequestContext ctx, RequestHeaders headers)
             throws RequestException {
         boolean reads = headers.method() == HttpMethod.GET || headers.method() == HttpMethod.HEAD;
+        if (access == Access.OPERATOR || access == Access.METRICS) {
+            checkViewer(headers);
+        }
         switch (access) {
             // Browsers keep the answers from pages of other origins, unless CORS allows them.
             case OPEN, METRICS, READ -> {}
@@ -225,6 +228,19 @@ public final class Gate implements DecoratingHttpServiceFunction {
                     throw denied("this route does not accept requests through Grafana");
                 }
             }
+        }
+    }
+
+    /**
+     * Checks a request for a page that shows all tenants. Every viewer can send one through a data
+     * source of Grafana, which is set up for one tenant.
+     *
+     * @throws RequestException PERMISSION_DENIED if it comes through Grafana, with multitenancy
+     */
+    public void checkViewer(RequestHeaders headers) throws RequestException {
+        if (rules.multitenancy() && RequestOrigins.isFromGrafana(headers)) {
+            throw denied(
+                    "this page shows all tenants, and does not accept requests through Grafana");
         }
     }
 

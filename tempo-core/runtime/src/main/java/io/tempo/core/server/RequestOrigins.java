@@ -55,7 +55,9 @@ final class RequestOrigins {
 
     /** Whether Grafana's data source proxy, which serves every viewer, forwarded the request. */
     static boolean isFromGrafana(RequestHeaders headers) {
-        return lowerCase(headers.get(HttpHeaderNames.USER_AGENT, "")).startsWith("grafana")
+        String client = lowerCase(headers.get(HttpHeaderNames.USER_AGENT, ""));
+        // Grafana Agent scrapes metrics, and has no viewers.
+        return (client.startsWith("grafana") && !client.startsWith("grafanaagent"))
                 || headers.contains("x-datasource-uid")
                 || headers.names().stream().anyMatch(name -> name.startsWith("x-grafana-"));
     }

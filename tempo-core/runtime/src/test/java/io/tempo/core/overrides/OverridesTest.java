@@ -85,9 +85,9 @@ class OverridesTest {
             assertThat(limits.compaction().blockRetention()).isEqualTo(Duration.ofDays(3));
             assertThat(limits.storage().parquetDedicatedColumns().getFirst().name()).isEqualTo("x");
             // Left out: nothing, not the default.
-            assertThat(limits.ingestion().burstSizeBytes()).isZero();
             assertThat(limits.global().maxBytesPerTrace()).isZero();
             // But for these.
+            assertThat(limits.ingestion().burstSizeBytes()).isEqualTo(30_000_000);
             assertThat(limits.ingestion().rateStrategy()).isEqualTo(RateStrategy.GLOBAL);
             assertThat(limits.ingestion().retryInfoEnabled()).isFalse();
             assertThat(limits.read().maxConditionGroupsPerTagQuery()).isEqualTo(5);
@@ -259,7 +259,7 @@ class OverridesTest {
                 """
                 overrides:
                   a: {ingestion: {artificial_delay: 3s, rate_limit_bytes: 1}}
-                  b: {ingestion: {artificial_delay: 3s}}
+                  b: {ingestion: {artificial_delay: 3s, rate_limit_bytes: 0}}
                 """;
         assertThat(
                         TenantLimits.parse("o.yaml", text, ConfigLoader.defaults().overrides(), false)
@@ -268,7 +268,7 @@ class OverridesTest {
                 .containsExactly(
                         "o.yaml:2:19: overrides.a.ingestion.artificial_delay is not supported and"
                                 + " has no effect",
-                        "o.yaml:3:3: overrides.b: has no ingestion.rate_limit_bytes: all its spans"
+                        "o.yaml:3:3: overrides.b: has an ingestion.rate_limit_bytes of 0: its spans"
                                 + " are refused");
     }
 

@@ -276,6 +276,34 @@ class GateTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void grafanaReadsPagesAboutTheProcessOnlyWithoutMultitenancy(boolean multitenancy)
+            throws IOException {
+        start("multitenancy_enabled: " + multitenancy);
+
+        String tenant = "x-scope-orgid: shop";
+        for (String page : List.of("OPERATOR", "METRICS")) {
+            assertThat(
+                            send(HttpMethod.GET, page, tenant, "user-agent: Grafana/12.3.0")
+                                    .status()
+                                    .code())
+                    .isEqualTo(multitenancy ? 403 : 200);
+            for (String scraper : List.of("Prometheus/3.1.0", "GrafanaAgent/v0.44.2")) {
+                assertThat(
+                                send(HttpMethod.GET, page, tenant, "user-agent: " + scraper)
+                                        .status()
+                                        .code())
+                        .isEqualTo(200);
+            }
+        }
+        assertThat(
+                        send(HttpMethod.GET, "READ", tenant, "user-agent: Grafana/12.3.0")
+                                .status()
+                                .code())
+                .isEqualTo(200);
+    }
+
     @Test
     void grafanaMayNotReadAnAdminRoute() throws IOException {
         start("{}");

@@ -218,13 +218,33 @@ class HelmChartTest {
     }
 
     @Test
-    void liveTracesAreLimitedOnlyAmongTenantsOrOnRequest() throws Exception {
-        render("");
-        assertThat(config(pods.getFirst())).contains("max_traces_per_user: 0");
-        render("config: {multitenancy_enabled: true}");
-        assertThat(config(pods.getFirst())).doesNotContain("max_traces_per_user");
-        render("config: {overrides: {defaults: {ingestion: {max_traces_per_user: 7}}}}");
-        assertThat(config(pods.getFirst())).contains("max_traces_per_user: 7");
+    void replicasWithVolumesKeepTheirLogInTheBucketUnlessToldOtherwise() throws Exception {
+        String peers = "{mode: peers, config: {storage: {trace: {backend: s3}}, peers: {%s}}}";
+        render(peers.formatted(""));
+        assertThat(config(pods.getFirst())).contains("log: bucket");
+        render(peers.formatted("log: local"));
+        assertThat(config(pods.getFirst())).contains("log: local");
+    }
+
+    @Test
+    void thePodMonitorNeedsATokenIfTheMetricsDo() throws Exception {
+        String values = "{monitoring: {podMonitor: true, tokenSecret: '%s'}, config: {%s}}";
+        String tenants = "multitenancy_enabled: true, auth: {tokens_file: t}";
+        for (String config : List.of(tenants, "auth: {tokens_file: t, protect_metrics: true}")) {
+            assertThatThrownBy(() -> render(values.formatted("", config)))
+                    .hasMessageContaining("needs monitoring.tokenSecret");
+        }
+        render(values.formatted("secret", tenants));
+        assertThat(objects.get("PodMonitor/t").findValues("authorization")).hasSize(2);
+        for (String config :
+                List.of(
+                        "multitenancy_enabled: true",
+                        "auth: {tokens_file: t}",
+                        "multitenancy_enabled: true, auth: {tokens_file: t, protect_metrics:"
+                            + " false}")) {
+            render(values.formatted("", config));
+            assertThat(objects).containsKey("PodMonitor/t");
+        }
     }
 
     @Test

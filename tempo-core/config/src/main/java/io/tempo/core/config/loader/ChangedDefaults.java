@@ -63,11 +63,6 @@ final class ChangedDefaults {
         if (file.get("server.http_listen_port") == null) {
             warnings.add("server.http_listen_port is 3200 by default; up to Tempo 2.7 it was 80");
         }
-        if (file.get("distributor.max_attribute_bytes") == null) {
-            warnings.add(
-                    "distributor.max_attribute_bytes cuts attributes at 2048 bytes by default; up"
-                            + " to Tempo 2.6 they were kept whole, as with the value 0");
-        }
         return warnings;
     }
 

@@ -208,7 +208,7 @@ final class Checks {
     }
 
     private void peers() {
-        if (!flag("peers.enabled") && text("peers.log").equals("bucket")) {
+        if (!values.isWrittenAt("peers.enabled") && values.isWrittenAt("peers.log") && text("peers.log").equals("bucket")) {
             error("peers.log", "bucket requires peers.enabled: true, also for a single instance");
         }
         if (flag("peers.enabled") && !text("target").equals("all")) {

@@ -45,7 +45,18 @@ public final class ConfigLoader {
     /** Whether the file is one of Tempo 2. */
     private boolean isConverted;
 
-    private ConfigLoader() {}
+    /**
+     * Whether the file opens a receiver beyond localhost. A flag that does so opens nothing else: it
+     * is how containers on a laptop send their spans.
+     */
+    private boolean fileOpensReceiver;
+
+    /** Whether the process runs in the container image, whose own localhost no client reaches. */
+    private final boolean inImage;
+
+    private ConfigLoader(Map<String, String> environment) {
+        inImage = "true".equals(environment.get("TEMPO_IN_IMAGE"));
+    }
 
     /**
      * Reads a command line and what it names, with the environment of this process.
@@ -66,10 +77,10 @@ public final class ConfigLoader {
     public static LoadedConfig load(List<String> arguments, Map<String, String> environment) {
         CommandLine line = CommandLine.parse(arguments);
         return switch (line.mode()) {
-            case HELP, VERSION, HEALTH -> new ConfigLoader().finish(line, false, false);
+            case HELP, VERSION, HEALTH -> new ConfigLoader(environment).finish(line, false, false);
             case RUN, VERIFY ->
                     line.file().isEmpty()
-                            ? new ConfigLoader().withFlags(line).finish(line, false, true)
+                            ? new ConfigLoader(environment).withFlags(line).finish(line, false, true)
                             : loadFile(line, environment);
         };
     }
@@ -83,7 +94,7 @@ public final class ConfigLoader {
                         line.expandEnvironment()
                                 ? Environment.expand(line.file(), text, environment)
                                 : ExpandedText.of(text));
-        ConfigLoader loader = new ConfigLoader();
+        ConfigLoader loader = new ConfigLoader(environment);
         try {
             loader.document(root).withFlags(line);
             loader.warnOfReceivers(root, line);
@@ -94,7 +105,7 @@ public final class ConfigLoader {
             ConfigProblem sign = asSignOfTempoTwo(loader.problems.getFirst());
             TempoTwoFile old =
                     TempoTwoFile.convert(line.file(), root, line.settings(), sign).orElseThrow(() -> invalid);
-            loader = new ConfigLoader();
+            loader = new ConfigLoader(environment);
             loader.isConverted = true;
             loader.warnings.addAll(old.warnings());
             loader.document(ExpandedValues.decide(old.root(), Schema.ROOT)).withFlags(line);
@@ -136,7 +147,7 @@ public final class ConfigLoader {
      * @throws ConfigException saying what is wrong with it
      */
     public static LoadedConfig loadYaml(String source, String yaml) {
-        ConfigLoader loader = new ConfigLoader();
+        ConfigLoader loader = new ConfigLoader(Map.of());
         loader.document(parse(source, ExpandedText.of(yaml)));
         loader.refuseLegacyLimits();
         return loader.finish(CommandLine.parse(List.of("-config.verify")), true, false);
@@ -198,6 +209,7 @@ public final class ConfigLoader {
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
+        fileOpensReceiver = Profile.opensReceiver(values);
         return this;
     }
 
@@ -339,10 +351,10 @@ public final class ConfigLoader {
      */
     private LoadedConfig finish(CommandLine line, boolean file, boolean starts) {
         Section defaults = Section.defaults(Schema.ROOT);
-        Profile.apply(values, defaults, file);
         if ((Boolean) values.at("auth_enabled")) {
             values.setAt("multitenancy_enabled", true);
         }
+        Profile.apply(values, defaults, file, inImage || (fileOpensReceiver && Profile.opensReceiver(values)));
         Checks checks = new Checks(values, positions, isConverted);
         checks.run();
         List<ConfigProblem> unsupported = new ArrayList<>();

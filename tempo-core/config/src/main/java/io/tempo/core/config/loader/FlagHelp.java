@@ -22,7 +22,7 @@ final class FlagHelp {
               -target=all                     the component to run, one of
                     TARGETS
               -server.http-listen-address=localhost
-                                              the address of the web UI and the API; with a file, all interfaces
+                                              the address of the web UI and the API; 0.0.0.0 for all interfaces
               -server.http-listen-port=3200   the port of the web UI and the API
               -server.grpc-listen-address=localhost
               -server.grpc-listen-port=9095   the port of gRPC queries and of other components

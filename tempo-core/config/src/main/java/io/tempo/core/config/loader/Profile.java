@@ -1,5 +1,6 @@
 package io.tempo.core.config.loader;
 
+import io.tempo.core.config.AuthConfig;
 import io.tempo.core.config.schema.Rendering;
 import io.tempo.core.config.schema.Schema;
 import io.tempo.core.config.schema.SchemaNode;
@@ -9,15 +10,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
- * Defaults that follow from what was written.
+ * Defaults that depend on other keys. A written value always wins.
  *
  * <ul>
- *   <li>Without a file, the API listens on localhost only, and the one tenant may send as much as
- *       the machine takes: memory budgets protect the process, limits protect tenants from each
- *       other. Long attributes and large traces stay whole. Span metrics and service graphs are
- *       made, so that a Prometheus server is all that Grafana needs besides.
+ *   <li>Without a file, span metrics and service graphs are generated, and exceptions in logs are
+ *       kept. No other key's default depends on whether there is a file.
+ *   <li>A single process listens on localhost, unless it is meant for other machines.
+ *   <li>Limits on rate and live traces protect tenants from each other, so they need multitenancy.
+ *       The memory pool protects the process.
+ *   <li>With tokens and multitenancy, {@code /metrics} needs a token, since it names the tenants.
  *   <li>Where nobody names a storage backend, everything is kept in files below {@code
  *       ./tempo-data}; where one is named, paths default to the reference's, below {@code
  *       /var/tempo}.
@@ -45,25 +49,17 @@ public final class Profile {
                     "backend_scheduler.local_work_path",
                     "./tempo-data");
 
-    /** Bytes a second that no machine takes. */
-    private static final long UNLIMITED_RATE = 10_000_000_000L;
+    /** Bytes per second, or at once, that no machine takes. */
+    static final long UNLIMITED_RATE = 10_000_000_000L;
 
-    /** 100,000 spans of 2.5 kB. */
-    private static final long LARGE_TRACE_BYTES = 250_000_000;
+    private static final String INGESTION = "overrides.defaults.ingestion.";
 
-    /** A prompt that fills the context of a language model. */
-    private static final long LARGE_ATTRIBUTE_BYTES = 4_000_000;
+    private static final Pattern LOOPBACK_ENDPOINT =
+            Pattern.compile("(?i)(localhost|127(\\.\\d+){3}|\\[::1]):\\d+");
 
     private static final List<Map.Entry<String, Object>> WITHOUT_FILE =
             List.of(
-                    Map.entry("server.http_listen_address", "localhost"),
-                    Map.entry("server.grpc_listen_address", "localhost"),
                     Map.entry("distributor.exceptions_from_logs", true),
-                    Map.entry("distributor.max_attribute_bytes", LARGE_ATTRIBUTE_BYTES),
-                    Map.entry("overrides.defaults.ingestion.rate_limit_bytes", UNLIMITED_RATE),
-                    Map.entry("overrides.defaults.ingestion.burst_size_bytes", UNLIMITED_RATE),
-                    Map.entry("overrides.defaults.ingestion.max_traces_per_user", 0L),
-                    Map.entry("overrides.defaults.global.max_bytes_per_trace", LARGE_TRACE_BYTES),
                     Map.entry(
                             "overrides.defaults.metrics_generator.processors",
                             List.of("service-graphs", "span-metrics")));
@@ -76,8 +72,14 @@ public final class Profile {
         this.defaults = defaults;
     }
 
-    public static void apply(Section values, Section defaults, boolean file) {
-        new Profile(values, defaults).apply(file);
+    /**
+     * Sets the defaults in both sections.
+     *
+     * @param file whether a configuration file was read
+     * @param remoteClients whether even a single process listens on all interfaces
+     */
+    public static void apply(Section values, Section defaults, boolean file, boolean remoteClients) {
+        new Profile(values, defaults).apply(file, remoteClients);
     }
 
     /** One line for each key that is not among the written ones, and whose default a file changes. */
@@ -86,16 +88,26 @@ public final class Profile {
         for (Map.Entry<String, Object> without : WITHOUT_FILE) {
             String key = without.getKey();
             if (!written.contains(key)) {
-                String with = key.endsWith("_address") ? "all interfaces" : Rendering.defaultOf(Schema.leafAt(key));
+                String with = Rendering.defaultOf(Schema.leafAt(key));
                 lines.add("%s: %s instead of %s".formatted(key, with.isEmpty() ? "none" : with, without.getValue()));
             }
         }
         return lines;
     }
 
-    private void apply(boolean file) {
+    private void apply(boolean file, boolean remoteClients) {
         if (!file) {
             WITHOUT_FILE.forEach(entry -> set(entry.getKey(), entry.getValue()));
+        }
+        if (!remoteClients && values.text("target").equals("all") && !(Boolean) values.at("peers.enabled")) {
+            set("server.http_listen_address", "localhost");
+            set("server.grpc_listen_address", "localhost");
+            set("internal_server.http_listen_address", "localhost");
+        }
+        if (values.bool("multitenancy_enabled")) {
+            protectMetrics();
+        } else {
+            liftTenantLimits();
         }
         if (((String) values.at("storage.trace.backend")).isEmpty()) {
             setIfEmpty("storage.trace.backend", "local");
@@ -110,6 +122,35 @@ public final class Profile {
         }
         fillReceivers(values);
         fillReceivers(defaults);
+    }
+
+    private void protectMetrics() {
+        Section auth = values.section("auth");
+        if (auth != null && !auth.isWritten("protect_metrics") && AuthConfig.of(auth).requiresTokens()) {
+            auth.set("protect_metrics", true);
+        }
+    }
+
+    private void liftTenantLimits() {
+        set(INGESTION + "max_traces_per_user", 0L);
+        set(INGESTION + "rate_limit_bytes", UNLIMITED_RATE);
+        // An unlimited burst would defeat a written rate.
+        if (!values.isWrittenAt(INGESTION + "rate_limit_bytes")) {
+            set(INGESTION + "burst_size_bytes", UNLIMITED_RATE);
+        }
+    }
+
+    /** Whether a receiver listens beyond localhost. Host names are not resolved. */
+    static boolean opensReceiver(Section values) {
+        return hasOpenEndpoint(values.section("distributor").section("receivers"));
+    }
+
+    private static boolean hasOpenEndpoint(Section block) {
+        Set<String> keys = block.schema().children().keySet();
+        if (keys.contains("endpoint")) {
+            return !LOOPBACK_ENDPOINT.matcher(block.text("endpoint")).matches();
+        }
+        return keys.stream().anyMatch(key -> block.get(key) instanceof Section inner && hasOpenEndpoint(inner));
     }
 
     /** Switches every protocol of OTLP on, unless a receiver is named. */

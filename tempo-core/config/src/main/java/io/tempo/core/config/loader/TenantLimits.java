@@ -191,12 +191,13 @@ public record TenantLimits(
             }
             warnings.addAll(decoder.warnings());
             inherited.note(entry.key(), key -> decoder.positions().containsKey(path + ".compaction." + key));
+            limitBurst(limits.section("ingestion"));
             if ((Long) limits.at("ingestion.rate_limit_bytes") == 0) {
                 warnings.add(
                         new ConfigProblem(
                                 entry.position(),
                                 path,
-                                "has no ingestion.rate_limit_bytes: all its spans are refused"));
+                                "has an ingestion.rate_limit_bytes of 0: its spans are refused"));
             }
             unsupported(limits, path, decoder.positions());
             // The defaults' in any case, as the reference has it.
@@ -207,6 +208,16 @@ public record TenantLimits(
                     (long) config.defaults().read().maxConditionGroupsPerTagQuery());
             byTenant.put(entry.key(), limits);
             Rendering.named(yaml, entry.key(), limits);
+        }
+
+        /** An entry's own rate does not inherit the unlimited burst, which would defeat it. */
+        private static void limitBurst(Section ingestion) {
+            String burst = "burst_size_bytes";
+            if (ingestion.isWritten("rate_limit_bytes")
+                    && !ingestion.isWritten(burst)
+                    && ingestion.number(burst) == Profile.UNLIMITED_RATE) {
+                ingestion.set(burst, Section.defaults(ingestion.schema()).get(burst));
+            }
         }
 
         /** Warns of each key once, at the first tenant that sets it. */
@@ -223,6 +234,8 @@ public record TenantLimits(
         private static void fallBack(Section limits, Limits defaults) {
             Limits.MetricsGenerator generator = defaults.metricsGenerator();
             limits.setAt("ingestion.rate_strategy", text(defaults.ingestion().rateStrategy()));
+            limits.setAt("ingestion.rate_limit_bytes", defaults.ingestion().rateLimitBytes());
+            limits.setAt("ingestion.burst_size_bytes", defaults.ingestion().burstSizeBytes());
             limits.setAt("ingestion.retry_info_enabled", defaults.ingestion().retryInfoEnabled());
             limits.setAt(
                     "metrics_generator.native_histogram_bucket_factor",

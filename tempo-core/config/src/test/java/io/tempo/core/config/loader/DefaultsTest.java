@@ -35,10 +35,12 @@ class DefaultsTest {
             List.of(
                     // 4; unset, merges are tiered
                     "backend_scheduler.provider.compaction.max_input_blocks",
+                    "distributor.max_attribute_bytes", // 2048; stack traces and prompts stay whole
                     // 1000; a query has a job for each partition
                     "ingest.kafka.auto_create_topic_default_partitions",
                     "live_store.complete_block_concurrency", // 2; follows processors and memory
                     "live_store.max_live_traces_bytes", // 250 MB; the heap sets the limit
+                    "overrides.defaults.global.max_bytes_per_trace", // 5 MB; a batch job's trace stays whole
                     "query_frontend.metrics.max_duration", // 24h; the whole retention may be asked
                     "query_frontend.query_end_cutoff", // 30s; spans are searchable at once
                     "query_frontend.search.max_duration", // 168h; likewise
@@ -167,20 +169,6 @@ class DefaultsTest {
         assertThat(config.overrides().defaults().global().maxBytesPerTrace()).isEqualTo(250_000_000);
         assertThat(config.distributor().maxAttributeBytes()).isEqualTo(4_000_000);
         assertThat(loaded.effective().yaml("diff")).isEqualTo("{}\n");
-    }
-
-    @Test
-    void withAFileTheListenersAreOpen() {
-        LoadedConfig loaded = Documents.load("server: {http_listen_port: 3300}");
-        assertThat(loaded.config().overrides().defaults().ingestion().maxTracesPerUser())
-                .isEqualTo(10_000);
-        assertThat(loaded.config().overrides().defaults().ingestion().rateLimitBytes())
-                .isEqualTo(30_000_000);
-        assertThat(loaded.zeroConfig()).isFalse();
-        assertThat(loaded.config().server().httpListenAddress()).isEmpty();
-        assertThat(loaded.config().server().httpListenPort()).isEqualTo(3300);
-        assertThat(loaded.config().storage().trace().local().path())
-                .hasToString("./tempo-data/blocks");
     }
 
     @Test

@@ -31,13 +31,15 @@ final class TeamServerTest {
 
     @Test
     void fileListsTheChangedDefaultsThatItDoesNotSet() {
+        assertThat(Documents.load("server: {log_level: info}").defaultsChangedByFile())
+                .containsExactly(
+                        "distributor.exceptions_from_logs: false instead of true",
+                        "overrides.defaults.metrics_generator.processors: none instead of"
+                                + " [service-graphs, span-metrics]");
         assertThat(
-                        ConfigLoader.loadYaml("t", "server: {grpc_listen_address: localhost}")
+                        Documents.load("distributor: {exceptions_from_logs: false}")
                                 .defaultsChangedByFile())
-                .contains(
-                        "server.http_listen_address: all interfaces instead of localhost",
-                        "distributor.exceptions_from_logs: false instead of true")
-                .noneMatch(line -> line.contains("grpc_listen_address"));
+                .noneMatch(line -> line.contains("exceptions_from_logs"));
     }
 
     @Test
