@@ -9,6 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.UUID;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Appends records to one file of the log. An append is whole or not at all: one that fails leaves
@@ -31,8 +33,17 @@ public final class WalWriter implements AutoCloseable {
     /** Everything before is on the disk. Written under {@link #syncLock}. */
     private volatile long synced;
 
+    /** Not held during a sync, so that the threads which one has served need not wait for the next. */
+    private final ReentrantLock syncLock = new ReentrantLock();
+
+    private final Condition syncEnded = syncLock.newCondition();
+
+    /** Whether a thread is in {@link #force}. Guarded by {@link #syncLock}. */
+    private boolean syncing;
+
+    // Only for that thread.
     private boolean nameSynced;
-    private final Object syncLock = new Object();
+    private IOException syncFailure;
 
     private WalWriter(Path path, long marker, WalFile file) {
         this.path = path;
@@ -131,16 +142,43 @@ public final class WalWriter implements AutoCloseable {
      * at the same time, one does it for all.
      *
      * @throws IOException naming the file; what was not on the disk before may then be lost in a
-     *     power cut, so the file should not be trusted with more
+     *     power cut, so every later sync fails too
      */
     public void sync(long position) throws IOException {
         if (synced >= position) {
             return;
         }
-        synchronized (syncLock) {
+        syncLock.lock();
+        try {
+            while (syncing && synced < position) {
+                syncEnded.awaitUninterruptibly();
+            }
             if (synced >= position) {
                 return;
             }
+            syncing = true;
+        } finally {
+            syncLock.unlock();
+        }
+        long reached = synced;
+        try {
+            reached = force();
+        } finally {
+            syncLock.lock();
+            try {
+                synced = reached;
+                syncing = false;
+                syncEnded.signalAll();
+            } finally {
+                syncLock.unlock();
+            }
+        }
+    }
+
+    /** Forces the file to the disk, and returns up to where. */
+    private long force() throws IOException {
+        // Linux drops the pages that it could not write, and the next fsync succeeds without them.
+        if (syncFailure == null) {
             long upTo = end;
             try {
                 file.sync();
@@ -148,19 +186,26 @@ public final class WalWriter implements AutoCloseable {
                     DurableFiles.forceDirectory(path.toAbsolutePath().getParent());
                     nameSynced = true;
                 }
+                return upTo;
             } catch (IOException e) {
-                throw new IOException("cannot sync " + path + ": " + FileFailure.describe(e), e);
+                syncFailure = e;
             }
-            synced = upTo;
         }
+        throw new IOException("cannot sync " + path + ": " + FileFailure.describe(syncFailure), syncFailure);
     }
 
     /** Closes the file, which stays. */
     @Override
     public void close() throws IOException {
-        synchronized (syncLock) {
+        syncLock.lock();
+        try {
+            while (syncing) {
+                syncEnded.awaitUninterruptibly();
+            }
             synced = Long.MAX_VALUE;
             file.close();
+        } finally {
+            syncLock.unlock();
         }
     }
 }

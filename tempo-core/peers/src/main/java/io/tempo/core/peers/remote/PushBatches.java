@@ -31,7 +31,7 @@ final class PushBatches {
     /**
      * An empty queue.
      *
-     * @param spacing between the starts of two calls that are not full
+     * @param spacing between the starts of two calls that are not full; zero gives each part a call
      * @param sender starts a call, and completes the outcomes of its parts
      */
     PushBatches(Duration spacing, Consumer<List<Part>> sender) {
@@ -42,6 +42,11 @@ final class PushBatches {
 
     CompletableFuture<PushOutcome> add(PushRequest request) {
         Part part = new Part(request, new CompletableFuture<>());
+        if (spacingNanos == 0) {
+            // A call ends with its slowest part, and each tenant's local log has its own fsync.
+            send(List.of(part));
+            return part.outcome;
+        }
         boolean due;
         synchronized (this) {
             waiting.add(part);
@@ -69,6 +74,10 @@ final class PushBatches {
             waitingBytes = 0;
             sentNanos = System.nanoTime();
         }
+        send(parts);
+    }
+
+    private void send(List<Part> parts) {
         try {
             sender.accept(parts);
         } catch (RuntimeException | Error e) {
