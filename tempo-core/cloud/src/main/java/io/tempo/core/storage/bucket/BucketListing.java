@@ -14,6 +14,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -23,14 +24,21 @@ import java.util.function.Predicate;
  * Only a missing continuation token ends it, never an empty page.
  *
  * <p>The names after the first page are listed in parallel ranges. These are cut so that random
- * block ids have equal shares, and are correct for any other names as well.
+ * block ids have equal shares, and are correct for any other names as well. Ranges need a store
+ * that lists in order, so any other store, such as Storj, is listed by continuation tokens alone.
  */
 final class BucketListing {
 
     private static final int PAGE_NAMES = 1000;
 
+    /** So many names do not come in order by chance. */
+    private static final int PROOF_OF_ORDER = 32;
+
     private final BucketClient client;
     private final int concurrency;
+
+    /** Whether the store has ever listed names out of order. */
+    private volatile boolean isUnordered;
 
     /** Names after {@code after}, up to and including {@code last}; null for no end. */
     private record Range(String after, String last) {}
@@ -61,6 +69,7 @@ final class BucketListing {
                     }
                 };
         Range all = new Range("", null);
+        AtomicInteger names = new AtomicInteger();
         Page last =
                 pages(
                         prefix,
@@ -68,12 +77,21 @@ final class BucketListing {
                         null,
                         page ->
                                 take.test(page, all)
-                                        && (concurrency == 1 || page.objects().isEmpty()));
+                                        && (names.addAndGet(page.objects().size()) < PROOF_OF_ORDER
+                                                || concurrency == 1
+                                                || isUnordered
+                                                || page.objects().isEmpty()));
         if (!last.isLast()) {
             Concurrently.forEach(
                     ranges(client.name(prefix), last.objects().getLast().key()),
                     concurrency,
                     range -> pages(prefix, false, range.after, page -> take.test(page, range)));
+            if (isUnordered) {
+                throw new IOException(
+                        client.cannot("list", prefix)
+                                + ": the server does not list names in order; the next listing"
+                                + " allows for that");
+            }
         }
     }
 
@@ -100,11 +118,18 @@ final class BucketListing {
     private Page pages(String prefix, boolean folders, String after, Predicate<Page> wantsMore)
             throws IOException {
         Set<String> tokens = new HashSet<>();
+        String previous = "";
         for (String token = null; ; ) {
             Page page =
                     page(
                             prefix,
                             new Listing(client.name(prefix), folders, after, token, PAGE_NAMES));
+            for (ObjectInfo object : page.objects()) {
+                if (object.key().compareTo(previous) < 0) {
+                    isUnordered = true;
+                }
+                previous = object.key();
+            }
             if (!wantsMore.test(page) || page.isLast()) {
                 return page;
             }
