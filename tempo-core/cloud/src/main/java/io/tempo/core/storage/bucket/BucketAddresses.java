@@ -13,11 +13,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 
 /**
- * Resolves the hosts of a bucket's client, and returns their last addresses while DNS is silent.
+ * Resolves the hosts of a bucket's client, and returns their last addresses while DNS fails.
  * HTTP/1.1 needs a connection for each concurrent request, so a hanging lookup would otherwise
  * stall a read, and {@link BucketProbe} would then close the connections that still work.
  *
- * <p>Any response of DNS wins, also that the name no longer exists. Thread-safe.
+ * <p>The addresses are kept for as long as lookups time out. After any other failure they are kept
+ * for five minutes, since Java does not tell a name that is gone from a name server that is down.
+ * Thread-safe.
  */
 public final class BucketAddresses {
 
@@ -26,8 +28,7 @@ public final class BucketAddresses {
      */
     private static final Duration HANGING = Duration.ofSeconds(1);
 
-    /** The JVM repeats a failure for {@code networkaddress.cache.negative.ttl}, which is 1 s. */
-    private static final Duration CACHED_FAILURE = Duration.ofSeconds(2);
+    private static final Duration KEPT = Duration.ofMinutes(5);
 
     @FunctionalInterface
     interface Dns {
@@ -39,7 +40,7 @@ public final class BucketAddresses {
     private final Dns dns;
     private final LongSupplier nanoTime;
     private final Map<String, InetAddress[]> last = new ConcurrentHashMap<>();
-    private final Map<String, Long> timedOutNanos = new ConcurrentHashMap<>();
+    private final Map<String, Long> failingSinceNanos = new ConcurrentHashMap<>();
     private final Map<String, Lookup> running = new ConcurrentHashMap<>();
 
     /** Resolves through the JVM. */
@@ -86,16 +87,13 @@ public final class BucketAddresses {
         try {
             InetAddress[] found = dns.lookUp(host);
             last.put(host, found);
+            failingSinceNanos.remove(host);
             return found;
         } catch (UnknownHostException e) {
             long now = nanoTime.getAsLong();
-            if (now - began >= HANGING.toNanos()) {
-                timedOutNanos.put(host, now);
-            }
-            Long timedOut = timedOutNanos.get(host);
-            if (timedOut != null
-                    && now - timedOut < CACHED_FAILURE.toNanos()
-                    && last.containsKey(host)) {
+            boolean timedOut = now - began >= HANGING.toNanos();
+            long since = failingSinceNanos.merge(host, now, (first, _) -> timedOut ? now : first);
+            if (now - since < KEPT.toNanos() && last.containsKey(host)) {
                 return last.get(host);
             }
             last.remove(host);

@@ -69,10 +69,26 @@ final class BucketAddressesTest {
     }
 
     @Test
+    void theLastAddressIsKeptForFiveMinutesAfterALookupFailsAtOnce() throws UnknownHostException {
+        nanos.addAndGet(Duration.ofHours(1).toNanos());
+        failsAfter(Duration.ZERO);
+        assertThat(addresses.resolve("minio")).containsExactly(OLD);
+        nanos.addAndGet(Duration.ofSeconds(299).toNanos());
+        assertThat(addresses.resolve("minio")).containsExactly(OLD);
+
+        nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+        Eventually.passes("the name is gone", () -> assertUnknown("minio"));
+    }
+
+    @Test
     void theAddressOfANameThatIsGoneIsNotUsedWhenDnsLaterTimesOut() {
         failsAfter(Duration.ZERO);
-        Eventually.passes("the name is gone", () -> assertUnknown("minio"));
-
+        Eventually.passes(
+                "the name is gone",
+                () -> {
+                    nanos.addAndGet(Duration.ofMinutes(5).toNanos());
+                    assertUnknown("minio");
+                });
         failsAfter(Duration.ofSeconds(10));
 
         assertUnknown("minio");
