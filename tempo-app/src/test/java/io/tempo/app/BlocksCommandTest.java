@@ -214,6 +214,30 @@ class BlocksCommandTest {
         Outcome same = blocks("convert", NEWER, "--to=" + blocks());
         assertThat(same.code()).isEqualTo(2);
         assertThat(same.err()).contains("use --replace").hasLineCount(1);
+
+        Outcome twice = blocks("convert", NEWER, "--to=" + target);
+        assertThat(twice.code()).isOne();
+        assertThat(twice.err()).contains("would count twice").hasLineCount(1);
+        assertThat(Outcome.of("blocks", "list", there).out()).contains("1 block,");
+    }
+
+    @Test
+    void aReplacedBlockIsNotConvertedSinceItMayHaveRedactedTraces() throws IOException {
+        put("vParquet4");
+        assertThat(blocks("convert", "--replace", OLDER).code()).isZero();
+        Path target = folder.resolve("converted");
+        Path old = blocks().resolve("single-tenant").resolve(OLDER);
+
+        Outcome marked = blocks("convert", OLDER, "--to=" + target);
+        // As before the scheduler has marked it, or after it was restored from a backup.
+        Files.move(old.resolve("meta.compacted.json"), old.resolve("meta.json"));
+        Outcome unmarked = blocks("convert", OLDER, "--to=" + target);
+
+        for (Outcome refused : List.of(marked, unmarked)) {
+            assertThat(refused.code()).isOne();
+            assertThat(refused.err()).contains("is already compacted").hasLineCount(1);
+        }
+        assertThat(target.resolve("single-tenant")).doesNotExist();
     }
 
     @Test

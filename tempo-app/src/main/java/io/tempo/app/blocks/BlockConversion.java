@@ -52,9 +52,6 @@ final class BlockConversion {
 
     /** Rewrites a block within its store, replacing the original. */
     BlockMeta replace(StoredBlock block) throws IOException, CommandFailedException {
-        if (block.compacted()) {
-            throw new CommandFailedException(block + " is already compacted");
-        }
         if (store.has(block.tenant(), block.id(), BlockStore.NO_COMPACT_FLAG)) {
             throw new CommandFailedException(
                     "%s is still being written, it has a %s: try again later"

@@ -14,6 +14,7 @@ import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.DedicatedColumn;
 import io.tempo.core.block.DedicatedColumns;
 import io.tempo.core.files.FileFailure;
+import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.LocalObjectStore;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -27,9 +28,13 @@ import picocli.CommandLine.Parameters;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
 
 /** {@code tempo blocks convert}. */
 @Command(
@@ -109,6 +114,7 @@ final class ConvertCommand extends StorageCommand {
             BlockConversion conversion =
                     new BlockConversion(
                             storage.blocks(), storage.config().block(), version, columns);
+            checkLive(storage, blocks, folder);
             for (StoredBlock block : blocks) {
                 BlockMeta meta =
                         destination.replace
@@ -132,6 +138,43 @@ final class ConvertCommand extends StorageCommand {
             out.println(json(answer, terminal));
         }
         return 0;
+    }
+
+    /**
+     * Refuses a block that has been replaced, since a redaction may have removed some of its
+     * traces, and one whose traces the destination has already.
+     *
+     * @param folder null if the blocks are replaced
+     */
+    private static void checkLive(Storage storage, List<StoredBlock> blocks, BlockStore folder)
+            throws IOException, CommandFailedException {
+        for (TenantId tenant : blocks.stream().map(StoredBlock::tenant).distinct().toList()) {
+            Set<UUID> replaced = new HashSet<>();
+            // Other blocks may be damaged; a named one fails when it is read.
+            storage.live(tenant, (_, _) -> {}).forEach(meta -> replaced.addAll(meta.replaces()));
+            Set<UUID> copied = new HashSet<>();
+            for (UUID id : folder == null ? Set.<UUID>of() : folder.list(tenant).live()) {
+                copied.addAll(lineage(folder.meta(tenant, id)));
+            }
+            for (StoredBlock block :
+                    blocks.stream().filter(b -> b.tenant().equals(tenant)).toList()) {
+                if (block.compacted() || replaced.contains(block.id())) {
+                    throw new CommandFailedException(
+                            block
+                                    + " is already compacted, and may have redacted or expired"
+                                    + " traces: convert a live block");
+                }
+                if (!Collections.disjoint(copied, lineage(block.meta(storage.blocks())))) {
+                    throw new CommandFailedException(
+                            "%s already has traces of %s, which would count twice: choose another folder"
+                                    .formatted(Cells.clean(folder.objects().location()), block));
+                }
+            }
+        }
+    }
+
+    private static List<UUID> lineage(BlockMeta block) {
+        return Stream.concat(Stream.of(block.blockId()), block.replaces().stream()).toList();
     }
 
     private BlockStore folder() throws IOException {
