@@ -98,7 +98,7 @@ final class ClassArchive {
     }
 
     private static void deleteOldest(Path folder) {
-        File[] archives = folder.toFile().listFiles((parent, name) -> name.endsWith(".jsa"));
+        File[] archives = folder.toFile().listFiles((parent, name) -> name.matches("[0-9a-f]{1,8}\\.jsa"));
         Arrays.stream(archives == null ? new File[0] : archives)
                 .sorted(Comparator.comparingLong(File::lastModified).reversed())
                 .skip(MAX_OTHERS)

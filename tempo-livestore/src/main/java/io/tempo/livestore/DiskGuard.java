@@ -1,13 +1,12 @@
 package io.tempo.livestore;
 
 import io.tempo.core.files.FileFailure;
+import io.tempo.core.storage.Disk;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -36,14 +35,8 @@ final class DiskGuard {
 
         /** Of the disk that has a directory. */
         static FreeSpace of(Path directory) {
-            // Finding the store reads the system's table of mounts, so it is done once.
-            AtomicReference<FileStore> store = new AtomicReference<>();
-            return () -> {
-                if (store.get() == null) {
-                    store.set(Files.getFileStore(directory));
-                }
-                return store.get().getUsableSpace();
-            };
+            Disk disk = Disk.of(directory);
+            return () -> disk.room().usable();
         }
     }
 

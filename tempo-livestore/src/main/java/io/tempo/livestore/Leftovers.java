@@ -36,7 +36,9 @@ record Leftovers(ObjectStore store, int parallelism) {
         }
         Set<String> needed = members.stream().map(Handover::key).collect(Collectors.toSet());
         for (ObjectInfo handover : store.list(Handover.FOLDER)) {
-            if (!needed.contains(handover.key()) && handover.modified().isBefore(oldest)) {
+            if (Handover.isKey(handover.key())
+                    && !needed.contains(handover.key())
+                    && handover.modified().isBefore(oldest)) {
                 keys.add(handover.key());
             }
         }

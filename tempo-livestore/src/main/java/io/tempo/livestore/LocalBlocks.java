@@ -14,6 +14,7 @@ import io.tempo.core.storage.DurableFiles;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.ObjectStore;
+import io.tempo.core.storage.blocks.BlockFiles;
 import io.tempo.core.storage.blocks.BlockStore;
 
 import org.slf4j.Logger;
@@ -42,9 +43,9 @@ final class LocalBlocks implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(LocalBlocks.class);
 
-    static final String FLUSHED = "flushed";
-    static final String DELETED_META = "meta.deleted.json";
-
+    static final String FOLDER = "blocks";
+    static final String FLUSHED = BlockFiles.FLUSHED;
+    static final String DELETED_META = BlockFiles.DELETED_META;
     private final LiveStoreSettings settings;
     private final TenantPolicy policy;
     private final Path directory;
@@ -70,7 +71,7 @@ final class LocalBlocks implements AutoCloseable {
             throws IOException {
         this.settings = settings;
         this.policy = policy;
-        this.directory = settings.walPath().resolve("blocks");
+        this.directory = settings.walPath().resolve(FOLDER);
         this.damagedDirectory = settings.walPath().resolve("damaged");
         long cacheBytes = settings.localCacheBytes();
         this.store = new BlockStore(stores.open(directory), cacheBytes, cacheBytes, columns);
@@ -292,7 +293,7 @@ final class LocalBlocks implements AutoCloseable {
             } catch (IllegalArgumentException notABlock) {
                 continue;
             }
-            found.add(found(id, store.objects().list(prefix + folder + '/')));
+            found.add(found(id, store.files(tenant, id)));
         }
         return found;
     }
@@ -302,7 +303,7 @@ final class LocalBlocks implements AutoCloseable {
         Instant finished = null;
         Instant flushed = null;
         for (ObjectInfo object : objects) {
-            String name = object.key().substring(object.key().lastIndexOf('/') + 1);
+            String name = BlockFiles.name(object.key());
             sizes.put(name, object.size());
             if (name.equals(BlockStore.META)) {
                 finished = object.modified();

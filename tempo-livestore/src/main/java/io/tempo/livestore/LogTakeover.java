@@ -11,7 +11,6 @@ import io.tempo.core.block.DedicatedColumnChoice;
 import io.tempo.core.block.SortedTraces;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.files.FileFailure;
-import io.tempo.core.files.FileTrees;
 import io.tempo.core.json.Json;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
@@ -253,7 +252,7 @@ final class LogTakeover {
 
     /** Deletes the downloads, and the uploaded blocks if another proposal has won. */
     void cleanUp() throws IOException {
-        FileTrees.delete(scratch);
+        LiveStoreFiles.delete(scratch);
         Optional<Result> result = uploaded.isEmpty() ? Optional.empty() : decided();
         if (result.isPresent()) {
             Set<UUID> counted =

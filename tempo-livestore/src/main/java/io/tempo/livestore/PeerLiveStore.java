@@ -4,7 +4,6 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.PeersConfig;
-import io.tempo.core.files.FileTrees;
 import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.ingest.RecentRequests;
@@ -140,7 +139,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     public void begin(UUID id, RecentRequests requests) throws IOException {
         boolean inBucket = options.log == PeersConfig.Log.BUCKET;
         if (current == null) {
-            FileTrees.delete(options.scratch);
+            LiveStoreFiles.delete(options.scratch);
             if (inBucket) {
                 BucketLog.checkStore(backend.store().objects());
                 flushLocalLog();
@@ -203,8 +202,8 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
             try {
                 local.start();
                 if (local.stop(Duration.ofMinutes(1))) {
-                    FileTrees.delete(settings.walPath().resolve("blocks"));
-                    FileTrees.delete(settings.walPath().resolve(RequestFiles.FOLDER));
+                    LiveStoreFiles.delete(settings.walPath().resolve(LocalBlocks.FOLDER));
+                    LiveStoreFiles.delete(settings.walPath().resolve(RequestFiles.FOLDER));
                     return;
                 }
             } finally {
@@ -219,7 +218,7 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     private void discard(Incarnation fenced) throws IOException {
         fenced.store.abandon();
         fenced.store.removeGauges();
-        FileTrees.delete(directory(fenced.id));
+        LiveStoreFiles.delete(directory(fenced.id));
     }
 
     /** Stores spans, which are durable only after {@link #syncLog}. */
@@ -434,6 +433,12 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
         }
         releaseStored(now, now.log.get());
         return now.log.get().deleteIfReleased(new LogTakeover.Result(List.of(), Set.of()).encode());
+    }
+
+    @Override
+    public void deleteLocalBlocks() throws IOException {
+        LiveStoreFiles.delete(options.scratch);
+        LiveStoreFiles.delete(settings.walPath().resolve(LocalBlocks.FOLDER));
     }
 
     /** Stops at once; spans that are in no stored block remain in the log. */

@@ -5,6 +5,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
+import io.tempo.core.storage.DurableFiles;
 import io.tempo.livestore.wal.WalDamage;
 import io.tempo.livestore.wal.WalFileName;
 import io.tempo.livestore.wal.WalReader;
@@ -249,7 +250,7 @@ final class Replay {
     static void keepDamaged(LogFile file) throws IOException {
         Path kept = file.path().resolveSibling(file.path().getFileName() + ".damaged");
         Files.deleteIfExists(kept);
-        Files.createLink(kept, file.path());
+        DurableFiles.linkOrCopy(file.path(), kept);
         LOG.warn("Keeping the damaged write-ahead log as {}", kept);
     }
 }

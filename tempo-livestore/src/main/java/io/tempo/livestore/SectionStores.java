@@ -1,7 +1,6 @@
 package io.tempo.livestore;
 
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tempo.core.files.FileTrees;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.storage.DirectoryLock;
@@ -87,7 +86,7 @@ public final class SectionStores implements AutoCloseable {
     /** As {@link #start}, but sweeps only when it is told to. */
     synchronized void open() throws IOException {
         directoryLock = DirectoryLock.take("live_store.wal.path", lockedDirectory);
-        FileTrees.delete(context.settings().walPath());
+        LiveStoreFiles.delete(context.settings().walPath());
         blocks =
                 new LocalBlocks(
                         context.settings(),

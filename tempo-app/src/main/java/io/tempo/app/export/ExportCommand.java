@@ -162,9 +162,17 @@ public final class ExportCommand implements Callable<Integer> {
         } catch (IllegalArgumentException e) {
             throw wrong("--tenant: " + Cells.clean(e.getMessage()));
         }
-        List<TenantId> tenants = opened.blocks().tenants();
-        if (named == null ? tenants.size() == 1 : tenants.contains(named)) {
-            return named == null ? tenants.getFirst() : named;
+        if (named != null && !opened.blocks().list(named).live().isEmpty()) {
+            return named;
+        }
+        List<TenantId> tenants = new ArrayList<>();
+        for (TenantId folder : opened.blocks().tenants()) {
+            if (!opened.blocks().list(folder).live().isEmpty()) {
+                tenants.add(folder);
+            }
+        }
+        if (named == null && tenants.size() == 1) {
+            return tenants.getFirst();
         }
         if (tenants.isEmpty()) {
             throw new CommandFailedException(opened.empty());

@@ -56,7 +56,7 @@ final class DiskWatch {
     private static double used(Path folder) {
         // As df counts: space that is reserved for root is neither used nor available.
         long used = folder.toFile().getTotalSpace() - folder.toFile().getFreeSpace();
-        return used == 0 ? 0 : (double) used / (used + folder.toFile().getUsableSpace());
+        return used <= 0 ? 0 : (double) used / (used + folder.toFile().getUsableSpace());
     }
 
     private static void checkRoom(Path folder, boolean hasBlocks) throws IOException {

@@ -7,6 +7,7 @@ import io.tempo.backend.job.TraceSelector;
 import io.tempo.core.json.Json;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectStore;
+import io.tempo.core.storage.blocks.BlockFiles;
 import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
@@ -29,7 +30,7 @@ public final class RedactionSelectors {
     }
 
     private static String key(Redaction redaction) {
-        return BlockStore.key(redaction.tenant(), redaction.id(), "redaction.json");
+        return BlockStore.key(redaction.tenant(), redaction.id(), BlockFiles.REDACTION);
     }
 
     /** Stores the selector of a redaction. */

@@ -3,6 +3,7 @@ package io.tempo.backend.worker;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.storage.blocks.BlockFiles;
 import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
@@ -13,7 +14,7 @@ import java.util.UUID;
 /** The ids of traces that a search has found: 16 bytes each, in an object beside its output. */
 final class TraceList {
 
-    private static final String NAME = "traces";
+    private static final String NAME = BlockFiles.TRACES;
 
     private TraceList() {}
 

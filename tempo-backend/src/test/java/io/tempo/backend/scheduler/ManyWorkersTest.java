@@ -3,8 +3,8 @@ package io.tempo.backend.scheduler;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.backend.job.BlockJob;
-import io.tempo.backend.scheduler.state.Disk;
 import io.tempo.core.storage.Concurrently;
+import io.tempo.core.storage.Disk;
 import io.tempo.core.testing.Eventually;
 
 import org.junit.jupiter.api.Test;

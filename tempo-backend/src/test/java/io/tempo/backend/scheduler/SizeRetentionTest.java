@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.linecorp.armeria.server.Server;
 
 import io.tempo.backend.scheduler.state.CompactionPolicy;
-import io.tempo.backend.scheduler.state.Disk;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.Disk;
 import io.tempo.core.storage.ObjectInfo;
 
 import org.junit.jupiter.api.Test;

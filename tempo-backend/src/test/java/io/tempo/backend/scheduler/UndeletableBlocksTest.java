@@ -4,9 +4,9 @@ import static io.tempo.backend.scheduler.Simulation.TENANT;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tempo.backend.scheduler.state.Disk;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.storage.Disk;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockStore;
 
@@ -139,7 +139,7 @@ class UndeletableBlocksTest {
         pass(2);
         // The newest bytes always stay.
         BlockMeta newest = world.block(21);
-        world.objects.put(key(newest, "padding"), new byte[1 << 20]);
+        world.objects.put(key(newest, "bloom-1"), new byte[1 << 20]);
         server.poller.poll();
         long capacity = usedBytes();
         world.disk = () -> new Disk.Room(1 << 20, capacity - usedBytes());

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.zip.GZIPInputStream;
 
 /** {@code tempo export} from a server and from the blocks of a folder. */
@@ -184,11 +185,15 @@ class ExportCommandTest {
         GoldenBlock.put(folder, "vParquet5");
         Files.createDirectories(folder.resolve("blocks/other"));
         Files.writeString(folder.resolve("blocks/other/file"), "");
+        assertThat(exportStored("{ }").code()).as("a folder without blocks is no tenant").isZero();
+
+        Path block = Files.createDirectory(folder.resolve("blocks/other/" + UUID.randomUUID()));
+        Files.writeString(block.resolve("meta.json"), "");
         assertThat(exportStored("{ }").err())
                 .contains("--tenant", "other", "single-tenant")
                 .hasLineCount(1);
         assertThat(exportStored("{ }", "--tenant=single-tenant").code()).isZero();
-        assertThat(exportStored("{ }", "--tenant=other").out()).startsWith("0 traces, ");
+        assertThat(exportStored("{ }", "--tenant=third").err()).contains("third has no blocks");
     }
 
     @ParameterizedTest

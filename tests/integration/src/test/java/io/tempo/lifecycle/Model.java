@@ -53,6 +53,7 @@ final class Model implements AutoCloseable {
     final RetentionEvents retention = new RetentionEvents(this);
     final FaultEvents faults = new FaultEvents(this);
     final StoreEvents store = new StoreEvents(this);
+    final ForeignObjects foreign = new ForeignObjects(this);
     final ClockEvents clocks = new ClockEvents(this);
     final ReplicaEvents replicas = new ReplicaEvents(this);
     final Coverage coverage;
@@ -172,8 +173,11 @@ final class Model implements AutoCloseable {
 
     // ---- the bucket ----
 
+    /** Leaves out the objects of other programs. */
     List<String> keys(String prefix) {
-        return deployment.storage().keys(prefix);
+        return deployment.storage().keys(prefix).stream()
+                .filter(key -> !foreign.contains(key))
+                .toList();
     }
 
     boolean exists(String key) {

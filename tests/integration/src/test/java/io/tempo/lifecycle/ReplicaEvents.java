@@ -1,6 +1,5 @@
 package io.tempo.lifecycle;
 
-import io.tempo.core.config.LiveStoreConfig;
 import io.tempo.simulation.Deployment.Mode;
 import io.tempo.simulation.Disk;
 import io.tempo.simulation.SimulatedProcess;
@@ -20,11 +19,7 @@ final class ReplicaEvents {
     /** A redaction waits this long for a silent process that is not a missing replica. */
     private static final Duration LONG_PAUSE = Duration.ofMinutes(5);
 
-    /** Time for the periodic clean-up to delete the copies that have timed out. */
-    private static final Duration CLEAN_UP = Duration.ofMinutes(8);
-
     private final Model model;
-    private Instant thirdStopped = Instant.MAX;
 
     ReplicaEvents(Model model) {
         this.model = model;
@@ -38,16 +33,11 @@ final class ReplicaEvents {
         model.senders.push();
         if (model.deployment.processes().stream().anyMatch(p -> p.name().equals(THIRD))) {
             model.deployment.stop(THIRD);
-            thirdStopped = model.now();
         } else {
-            model.redactions.follow();
             model.deployment.start(THIRD);
-            if (model.redactions.hasFinishedSince(thirdStopped)) {
-                // The redaction has not reached this disk, whose copies stay until they time out.
-                LiveStoreConfig live = model.deployment.processes().getFirst().config().liveStore();
-                model.runFor(
-                        live.completeBlockTimeout().plus(live.blockReclaimGrace()).plus(CLEAN_UP));
-            }
+            // No redaction has reached its disk meanwhile.
+            model.redactions.follow();
+            model.storage.checkErased();
         }
     }
 

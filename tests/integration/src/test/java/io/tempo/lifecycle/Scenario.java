@@ -122,6 +122,7 @@ record Scenario(Mode mode, long seed, List<Step> steps) {
                         coverage.add(step.event);
                     }
                 }
+                model.foreign.checkKept();
             } catch (AssertionError | RuntimeException e) {
                 failure = Optional.of(e);
             }

@@ -4,6 +4,7 @@ import io.tempo.backend.redaction.Redaction;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectStore;
+import io.tempo.core.storage.blocks.BlockFiles;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.TenantBlocks;
 
@@ -45,7 +46,7 @@ final class EarlierBlocks {
 
     EarlierBlocks(ObjectStore objects, Redaction redaction) {
         this.objects = objects;
-        this.key = BlockStore.key(redaction.tenant(), redaction.id(), "earlier-blocks");
+        this.key = BlockStore.key(redaction.tenant(), redaction.id(), BlockFiles.EARLIER_BLOCKS);
     }
 
     /**

@@ -83,7 +83,8 @@ final class RedactionLeftovers {
                                         context.policy().apply(tenant).disabled()
                                                 ? "must be deleted by hand, since the tenant has"
                                                         + " compaction_disabled"
-                                                : "are deleted after a day");
+                                                : "are deleted after a day, or by hand if their"
+                                                        + " folder has other files too");
             } catch (IOException e) {
                 obstacle = "deleting a replaced block failed: " + FileFailure.describe(e);
             }

@@ -105,7 +105,7 @@ final class DeletionBatch {
 
     private void examine(BlockMeta block) throws IOException {
         UUID id = block.blockId();
-        List<ObjectInfo> objects = store.objects().list(BlockStore.key(tenant, id, ""));
+        List<ObjectInfo> objects = store.files(tenant, id);
         Folder listed = new Folder(block, Optional.empty(), objects);
         if (!listed.has(BlockStore.META) && !stateStore.state().busy().contains(id)) {
             folders.put(id, new Folder(block, store.successor(tenant, id), objects));

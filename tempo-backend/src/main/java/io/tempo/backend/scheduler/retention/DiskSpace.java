@@ -2,13 +2,13 @@ package io.tempo.backend.scheduler.retention;
 
 import io.tempo.backend.scheduler.retention.ExpiredBlocks.Expired;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
-import io.tempo.backend.scheduler.state.Disk;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.retry.Backoff;
+import io.tempo.core.storage.Disk;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

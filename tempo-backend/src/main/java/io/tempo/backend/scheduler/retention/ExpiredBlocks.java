@@ -13,6 +13,7 @@ import io.tempo.core.json.Json;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.blocks.BlockFiles;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.CompactedBlock;
 import io.tempo.core.storage.blocks.KnownBlocks;
@@ -43,7 +44,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class ExpiredBlocks {
 
-    public static final String MARKER = "expired.json";
+    public static final String MARKER = BlockFiles.EXPIRED;
 
     private static final Logger LOG = LoggerFactory.getLogger(ExpiredBlocks.class);
 

@@ -18,7 +18,8 @@ import java.util.UUID;
 
 /**
  * Deletes the remains of unfinished or partly deleted blocks: folders that have not changed for a
- * day, and that lack a meta or were restored and lack their data. Not thread-safe.
+ * day, and that have only a block's files but no meta, or were restored and lack their data. Not
+ * thread-safe.
  */
 final class Orphans {
 
@@ -63,8 +64,9 @@ final class Orphans {
 
     private void deleteIfUnfinished(TenantId tenant, UUID block) throws IOException {
         BlockStore store = context.store();
-        if (!(store.has(tenant, block, BlockStore.META)
-                && store.has(tenant, block, BlockStore.DATA))) {
+        if (!store.hasForeignData(tenant, block)
+                && !(store.has(tenant, block, BlockStore.META)
+                        && store.has(tenant, block, BlockStore.DATA))) {
             store.delete(tenant, block);
             LOG.info("deleted the remains of unfinished block {} of tenant {}", block, tenant);
         }

@@ -53,6 +53,9 @@ public final class Retention {
     /** Tenants for which {@link #logSpared} has already logged its message. */
     private final Set<TenantId> spareLogged = new HashSet<>();
 
+    /** Tenants that have or had blocks, and therefore metrics. */
+    private final Set<TenantId> measured = new HashSet<>();
+
     private boolean deletionIsDue = true;
     private long deletedAt;
 
@@ -96,7 +99,10 @@ public final class Retention {
                         context.settings().maxBytes(),
                         stateStore.state().retention().since(),
                         now,
-                        steady);
+                        steady,
+                        tenant ->
+                                unreadable.contains(tenant)
+                                        || !context.blocks().known(tenant).missing().isEmpty());
         holds.begin(tenants, plan, now, steady, deletionIsDue);
         boolean deletes = deletionIsDue && steady;
         for (RetentionPlan.Tenant tenant : tenants) {
@@ -134,6 +140,10 @@ public final class Retention {
             try {
                 if (context.settings().maxBytes() > 0 || policy.retention().maxBytes() > 0) {
                     context.sizes().measure(tenant, expired.withLive(tenant, blocks, failed));
+                    if (!context.sizes().hasIndexes(tenant)) {
+                        context.sizes()
+                                .indexed(tenant, context.indexes().readCatalog(tenant), blocks);
+                    }
                 }
             } catch (IOException e) {
                 unreadable.add(tenant);
@@ -172,7 +182,13 @@ public final class Retention {
             // Otherwise a block with an unreadable marker may still need its hold.
             holds.endIfUnused(tenant, plan);
         }
-        measureHolds(tenant.id(), tenant.failed());
+        // A folder without blocks may be another program's.
+        if (!tenant.live().isEmpty() || !tenant.expired().isEmpty()) {
+            measured.add(tenant.id());
+        }
+        if (measured.contains(tenant.id())) {
+            measureHolds(tenant.id(), tenant.failed());
+        }
         if (deletes && !tenant.policy().disabled()) {
             logSpared(tenant);
             delete(tenant, plan);

@@ -193,7 +193,7 @@ public final class RetentionHolds {
             }
             if (clockIsSteady && !before.isUpgraded() && before.lastPass() != null) {
                 if (!before.checkedRules() || !before.checkedVersions()) {
-                    holdForSkippedTraces(tenant, now).ifPresent(holds::add);
+                    holdForSkippedTraces(tenant, plan, now).ifPresent(holds::add);
                 }
                 if (!before.checkedQueries()) {
                     holdForChangedQueries(tenant).ifPresent(holds::add);
@@ -213,7 +213,7 @@ public final class RetentionHolds {
             List<BlockMeta> affected =
                     affected(tenant, plan, trusted, clockIsSteady ? now : trusted);
             double bulk = first ? 0 : BULK_SHARE * context.sizes().of(tenant.live());
-            if (context.sizes().of(affected) > bulk || isIncomplete(tenant.id())) {
+            if (context.sizes().of(affected) > bulk || plan.isIncomplete(tenant.id())) {
                 Cause cause = changed ? Cause.POLICY : Cause.CLOCK;
                 String detail =
                         change.orElseGet(
@@ -250,7 +250,8 @@ public final class RetentionHolds {
      * without a configuration change. Up to 0.9, a changed rule skipped blocks that were already
      * rewritten. Up to 0.10, all rules skipped vParquet3 blocks.
      */
-    private Optional<Hold> holdForSkippedTraces(RetentionPlan.Tenant tenant, Instant now) {
+    private Optional<Hold> holdForSkippedTraces(
+            RetentionPlan.Tenant tenant, RetentionPlan plan, Instant now) {
         RetentionPolicy policy = tenant.policy().retention();
         if (tenant.policy().disabled() || policy.traces().isEmpty()) {
             return Optional.empty();
@@ -266,7 +267,7 @@ public final class RetentionHolds {
                 blocks++;
             }
         }
-        if (blocks == 0 && !isIncomplete(tenant.id())) {
+        if (blocks == 0 && !plan.isIncomplete(tenant.id())) {
             return Optional.empty();
         }
         Duration delay = context.settings().bulkDeleteDelay();
@@ -386,11 +387,6 @@ public final class RetentionHolds {
         return affected;
     }
 
-    /** Whether blocks of the tenant may be missing from the list, and expire in a later pass. */
-    private boolean isIncomplete(TenantId tenant) {
-        return !context.blocks().known(tenant).missing().isEmpty();
-    }
-
     private void warn(RetentionPlan.Tenant tenant, List<BlockMeta> affected, String detail) {
         if (!affected.isEmpty()) {
             LOG.warn(
@@ -419,7 +415,7 @@ public final class RetentionHolds {
                 && !awaitsReview(tenant)
                 && tenant.blocks().stream().allMatch(plan::keeps)
                 && affected(tenant, plan, Instant.EPOCH, context.clocks().now()).isEmpty()
-                && !isIncomplete(tenant.id())) {
+                && !plan.isIncomplete(tenant.id())) {
             List<Hold> others = new ArrayList<>(state().holds());
             others.removeIf(hold -> hold.tenant().equals(tenant.id()));
             store(state().withHolds(others));

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /**
  * Decides which blocks exceed their retention, by age and then by size. Live and expired blocks are
@@ -28,6 +29,7 @@ public final class RetentionPlan {
 
     private final Map<UUID, String> reasons = new HashMap<>();
     private final BlockSizes sizes;
+    private final Predicate<TenantId> isIncomplete;
 
     /**
      * The policy and the blocks of a tenant.
@@ -57,6 +59,7 @@ public final class RetentionPlan {
      *     disabled are not counted, since their excess would expire other tenants' blocks
      * @param since see {@link RetentionState#since}
      * @param clockIsSteady if false, no live block expires by age
+     * @param lacksData whether blocks of a tenant, or their sizes, are unknown
      */
     public RetentionPlan(
             List<Tenant> tenants,
@@ -64,8 +67,12 @@ public final class RetentionPlan {
             long maxBytes,
             Instant since,
             Instant now,
-            boolean clockIsSteady) {
+            boolean clockIsSteady,
+            Predicate<TenantId> lacksData) {
         this.sizes = sizes;
+        // With a shared limit, one tenant's bytes decide about the blocks of the others.
+        boolean lacksShared = maxBytes > 0 && tenants.stream().map(Tenant::id).anyMatch(lacksData);
+        this.isIncomplete = lacksData.or(_ -> lacksShared);
         List<BlockMeta> keptOfAll = new ArrayList<>();
         for (Tenant tenant : tenants) {
             if (tenant.policy().disabled()) {
@@ -114,6 +121,11 @@ public final class RetentionPlan {
             excess -= sizes.of(byAge.get(next));
         }
         return byAge.subList(next, byAge.size());
+    }
+
+    /** Whether a later pass may expire more of a tenant's blocks, once all are known. */
+    boolean isIncomplete(TenantId tenant) {
+        return isIncomplete.test(tenant);
     }
 
     boolean keeps(BlockMeta block) {

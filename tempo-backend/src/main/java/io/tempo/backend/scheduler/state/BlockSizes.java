@@ -7,6 +7,7 @@ import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.ObjectStore;
+import io.tempo.core.storage.blocks.BlockFiles;
 import io.tempo.core.storage.blocks.TenantBlocks;
 
 import java.io.IOException;
@@ -66,8 +67,12 @@ public final class BlockSizes {
                 prefix,
                 object -> {
                     String key = object.key();
-                    long size = key.endsWith('/' + IndexStore.BLOCK_INDEX) ? 0 : object.size();
-                    bytes.merge(key.substring(0, key.lastIndexOf('/') + 1), size, Long::sum);
+                    if (BlockFiles.isKey(key) && !key.endsWith('/' + IndexStore.BLOCK_INDEX)) {
+                        bytes.merge(
+                                key.substring(0, key.lastIndexOf('/') + 1),
+                                object.size(),
+                                Long::sum);
+                    }
                 });
         return bytes;
     }
@@ -82,6 +87,11 @@ public final class BlockSizes {
             }
         }
         indexes.put(tenant.value(), bytes);
+    }
+
+    /** Whether {@link #indexed} was called for a tenant; until then its blocks seem too small. */
+    public boolean hasIndexes(TenantId tenant) {
+        return indexes.containsKey(tenant.value());
     }
 
     /** Forgets the tenants that no longer exist. */

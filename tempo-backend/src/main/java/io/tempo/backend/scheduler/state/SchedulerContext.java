@@ -9,6 +9,7 @@ import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.config.schema.HostName;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.Disk;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
 

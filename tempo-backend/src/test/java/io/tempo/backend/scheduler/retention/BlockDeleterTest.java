@@ -8,11 +8,11 @@ import static io.tempo.backend.scheduler.state.SchedulerKit.key;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import io.tempo.backend.scheduler.state.Disk;
 import io.tempo.backend.scheduler.state.RunningJob;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerKit;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.storage.Disk;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.CompactedBlock;

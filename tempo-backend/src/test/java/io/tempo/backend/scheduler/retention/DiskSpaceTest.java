@@ -12,13 +12,13 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.tempo.backend.scheduler.retention.ExpiredBlocks.Expiry;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
-import io.tempo.backend.scheduler.state.Disk;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.backend.scheduler.state.RetentionState.Cause;
 import io.tempo.backend.scheduler.state.RetentionState.Hold;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerKit;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.storage.Disk;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

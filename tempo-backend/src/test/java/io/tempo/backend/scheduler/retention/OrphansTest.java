@@ -131,4 +131,24 @@ final class OrphansTest {
 
         assertThat(kit.hasData(unfinished)).isTrue();
     }
+
+    @Test
+    void aFolderWithAnotherProgramsFileIsKept() throws IOException {
+        kit.put(unfinished, "chunks/000001", "");
+        kit.pass(Duration.ofHours(25));
+
+        makeTwoPasses();
+
+        assertThat(kit.hasData(unfinished)).isTrue();
+    }
+
+    @Test
+    void anotherProgramsParquetFileIsKept() throws IOException {
+        kit.put(unfinished, BlockStore.DATA, "PARE, encrypted columns, PARE");
+        kit.pass(Duration.ofHours(25));
+
+        makeTwoPasses();
+
+        assertThat(kit.hasData(unfinished)).isTrue();
+    }
 }

@@ -18,15 +18,21 @@ import io.tempo.backend.scheduler.state.RetentionState.Hold;
 import io.tempo.backend.scheduler.state.SchedulerKit;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.config.Limits.TraceRetention;
+import io.tempo.core.index.IndexCatalog;
+import io.tempo.core.index.IndexEntry;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.storage.blocks.BlockStore;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
@@ -448,5 +454,60 @@ final class RetentionHoldsTest {
         usePolicy(keepFor(WEEK, new TraceRetention(CHANGED_RULE.query(), WEEK)));
 
         assertThat(holds()).isEmpty();
+    }
+
+    /** Two blocks that fit into 30,000 bytes only without their indexes; returns the older one. */
+    private BlockMeta indexedBlocks(TenantId tenant) throws IOException {
+        List<BlockMeta> blocks = List.of(kit.block(tenant, THREE_DAYS), kit.block(tenant, DAY));
+        List<IndexEntry> files = new ArrayList<>();
+        for (BlockMeta block : blocks) {
+            String key = SchedulerKit.key(block, BlockStore.SPAN_INDEX);
+            files.add(new IndexEntry(key, 10_000, List.of(block.blockId())));
+        }
+        kit.context().indexes().publish(tenant, IndexCatalog.of(files));
+        return blocks.getFirst();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aSizeLimitCountsIndexesInTheFirstPassAfterARestart(boolean catalogFails)
+            throws IOException {
+        BlockMeta older = indexedBlocks(TENANT);
+        kit.policy = keep(new RetentionPolicy(WEEK, "block_retention", List.of(), 30_000, false));
+
+        for (int restart = 0; restart < 2; restart++) {
+            retention.restart();
+            if (catalogFails) {
+                kit.fail("get", "@index/");
+                retention.run();
+                kit.objects.heal();
+            }
+            retention.runAfter(SchedulerKit.UNTIL_DUE);
+            assertThat(kit.isLive(older)).isFalse();
+            assertThat(holds()).hasSize(1);
+        }
+        retention.runAfter(SchedulerKit.UNTIL_DUE);
+
+        assertThat(kit.hasData(older)).isTrue();
+    }
+
+    @Test
+    void aSharedSizeLimitKeepsItsDelayWhileAnotherTenantsSizeIsUnknown() throws IOException {
+        BlockMeta oldest = kit.block(Duration.ofDays(4));
+        indexedBlocks(SchedulerKit.OTHER_TENANT);
+        kit.maxBytes = 45_000;
+        retention.restart();
+        retention.run();
+        assertThat(kit.isLive(oldest)).isFalse();
+
+        retention.restart();
+        kit.fail("get", "@index/other/");
+        retention.run();
+        kit.objects.heal();
+        retention.run();
+        retention.runAfter(SchedulerKit.UNTIL_DUE);
+
+        assertThat(kit.isLive(oldest)).isFalse();
+        assertThat(kit.hasData(oldest)).isTrue();
     }
 }

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.backend.scheduler.state.SchedulerKit;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.DeletedBlocks;
 
@@ -284,5 +285,31 @@ final class RetentionPassTest {
 
         assertThat(kit.isLive(first)).isTrue();
         assertThat(kit.isLive(second)).isTrue();
+    }
+
+    @Test
+    void strayFilesNeitherKeepAnExpiredBlockNorAreDeletedWithIt() throws IOException {
+        BlockMeta old = expiredBlock();
+        List<String> stray = List.of("backup/meta.json", "data", "notes.txt");
+        for (String name : stray) {
+            kit.put(old, name, "");
+        }
+
+        retention.runAfter(UNTIL_DUE);
+
+        assertThat(kit.store.objects().list(SchedulerKit.key(old, "")))
+                .extracting(ObjectInfo::key)
+                .isEqualTo(stray.stream().map(name -> SchedulerKit.key(old, name)).toList());
+    }
+
+    @Test
+    void strayFilesDoNotCountTowardsASizeLimit() throws IOException {
+        limitSize(false, 2L * SchedulerKit.DATA_BYTES);
+        BlockMeta block = kit.block();
+        kit.put(block, "copy.parquet", "x".repeat(2 * SchedulerKit.DATA_BYTES));
+
+        retention.run();
+
+        assertThat(kit.isLive(block)).isTrue();
     }
 }

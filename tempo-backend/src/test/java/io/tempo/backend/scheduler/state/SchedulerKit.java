@@ -10,6 +10,7 @@ import io.tempo.core.config.Limits.TraceRetention;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.storage.Disk;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;

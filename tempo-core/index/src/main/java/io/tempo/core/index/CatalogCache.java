@@ -120,12 +120,18 @@ final class CatalogCache {
         refresh.result.complete(entry.catalog);
     }
 
+    /** Reads a catalog from the store, bypassing the cache; empty if there is none. */
+    IndexCatalog read(String tenant, String key) throws IOException {
+        try {
+            return IndexCatalog.decode(tenant, objects.get(key));
+        } catch (NoSuchObjectException noIndexFiles) {
+            return IndexCatalog.EMPTY;
+        }
+    }
+
     private Entry read(String tenant, String key, Entry previous) {
         try {
-            IndexCatalog catalog = IndexCatalog.decode(tenant, objects.get(key));
-            return new Entry(catalog, true, nanoTime.getAsLong());
-        } catch (NoSuchObjectException noIndexFiles) {
-            return new Entry(IndexCatalog.EMPTY, true, nanoTime.getAsLong());
+            return new Entry(read(tenant, key), true, nanoTime.getAsLong());
         } catch (IOException e) {
             warnings.warn(
                     ITEM,

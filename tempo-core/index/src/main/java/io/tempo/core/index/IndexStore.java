@@ -21,6 +21,7 @@ import io.tempo.core.recent.BlockPart;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectInfo;
+import io.tempo.core.storage.ObjectKeys;
 import io.tempo.core.storage.ObjectOutput;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockStore;
@@ -47,6 +48,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 /**
  * The index files of an object store. Thread-safe.
@@ -71,6 +73,8 @@ public final class IndexStore {
     private static final Logger log = LoggerFactory.getLogger(IndexStore.class);
     private static final String CATALOG = "catalog";
     private static final String DAY_SUFFIX = ".idx";
+    private static final Pattern DAY_KEY =
+            Pattern.compile(FOLDER + "[^/]+/[-+\\d]+-[0-9a-f-]{36}\\" + DAY_SUFFIX);
     private static final int CONCURRENT_READS = 16;
 
     /** A smaller block is scanned about as fast as its index is read. */
@@ -384,7 +388,7 @@ public final class IndexStore {
         List<TenantId> tenants = new ArrayList<>();
         for (String folder : objects.listFolders(FOLDER)) {
             try {
-                tenants.add(new TenantId(folder));
+                tenants.add(new TenantId(ObjectKeys.check(folder)));
             } catch (IllegalArgumentException notATenant) {
                 log.debug("skipping {}{}: not a valid tenant name", FOLDER, folder);
             }
@@ -421,7 +425,7 @@ public final class IndexStore {
         Set<UUID> grouped = ConcurrentHashMap.newKeySet();
         Concurrently.forEach(
                 objects.list(folder(tenant.value())).stream()
-                        .filter(object -> object.key().endsWith(DAY_SUFFIX))
+                        .filter(object -> DAY_KEY.matcher(object.key()).matches())
                         .toList(),
                 CONCURRENT_READS,
                 object -> survey(object, entries, grouped));
@@ -508,6 +512,15 @@ public final class IndexStore {
      */
     public IndexCatalog catalog(TenantId tenant) {
         return catalogs.get(tenant.value(), folder(tenant.value()) + CATALOG, true);
+    }
+
+    /**
+     * Reads the published catalog of a tenant now; empty if there is none.
+     *
+     * @throws IOException if it cannot be read or is damaged
+     */
+    public IndexCatalog readCatalog(TenantId tenant) throws IOException {
+        return catalogs.read(tenant.value(), folder(tenant.value()) + CATALOG);
     }
 
     /** As {@link #catalog}, but does without a catalog instead of waiting for a hanging store. */

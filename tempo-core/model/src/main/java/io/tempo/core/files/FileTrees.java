@@ -1,10 +1,12 @@
 package io.tempo.core.files;
 
 import java.io.IOException;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Operations on a folder with all that is below it. */
@@ -14,14 +16,30 @@ public final class FileTrees {
 
     /** Deletes a file or folder, if it exists. Symbolic links are deleted, not followed. */
     public static void delete(Path path) throws IOException {
-        if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
-            try (DirectoryStream<Path> children = Files.newDirectoryStream(path)) {
-                for (Path child : children) {
-                    delete(child);
-                }
+        delete(path, _ -> true);
+    }
+
+    /**
+     * Deletes the matching files below a folder, and the folders that are empty then. Symbolic
+     * links count as files.
+     */
+    public static void delete(Path path, Predicate<Path> unwanted) throws IOException {
+        if (!Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
+            if (unwanted.test(path)) {
+                Files.deleteIfExists(path);
+            }
+            return;
+        }
+        try (DirectoryStream<Path> children = Files.newDirectoryStream(path)) {
+            for (Path child : children) {
+                delete(child, unwanted);
             }
         }
-        Files.deleteIfExists(path);
+        try {
+            Files.deleteIfExists(path);
+        } catch (DirectoryNotEmptyException e) {
+            // It has files that are wanted.
+        }
     }
 
     /** The entries of a folder; none if it is missing, unreadable or a file. */

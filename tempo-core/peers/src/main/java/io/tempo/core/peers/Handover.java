@@ -36,6 +36,11 @@ public record Handover(Map<UUID, TenantId> blocks, boolean complete) {
         return FOLDER + incarnation + ".json";
     }
 
+    /** Whether a key is that of a member's object, and not another program's. */
+    public static boolean isKey(String key) {
+        return key.matches(FOLDER + "[0-9a-f-]{36}\\.json");
+    }
+
     /** Reads a member's object; empty if it is absent or damaged. */
     public static Optional<Handover> read(ObjectStore store, UUID incarnation) throws IOException {
         try {

@@ -430,7 +430,7 @@ public final class Peer {
 
     /**
      * Stores all spans in blocks and leaves. When this returns, the reachable members know these
-     * blocks and no longer query this instance.
+     * blocks and no longer query this instance, and its disk has no copies of them.
      *
      * @throws IOException if spans remain in the log; this instance then counts as missing
      */
@@ -464,5 +464,6 @@ public final class Peer {
         if (uninformed.isEmpty()) {
             objects.deleteHandover(self.id());
         }
+        store.deleteLocalBlocks();
     }
 }

@@ -69,4 +69,10 @@ public interface PeerStore {
      * @return false if spans remain that are only in the log
      */
     boolean drain() throws IOException;
+
+    /**
+     * Deletes the copies of stored blocks after a successful {@link #drain}, when no member queries
+     * them any more. No later redaction would reach this disk.
+     */
+    void deleteLocalBlocks() throws IOException;
 }

@@ -251,5 +251,8 @@ class TraceRouterTest {
         public boolean drain() {
             return true;
         }
+
+        @Override
+        public void deleteLocalBlocks() {}
     }
 }

@@ -1,14 +1,18 @@
-package io.tempo.backend.scheduler.state;
+package io.tempo.core.storage;
+
+import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 
-/** The capacity of the disk that holds the blocks. */
+/** The capacity of a disk. Thread-safe. */
 public interface Disk {
 
-    /** A bucket. */
+    /** A bucket, or a volume that has no size. */
     Disk ENDLESS = () -> new Room(Long.MAX_VALUE, Long.MAX_VALUE);
 
     /**
@@ -26,11 +30,30 @@ public interface Disk {
      */
     public Room room() throws IOException;
 
-    /** The disk of a folder. */
+    /**
+     * The disk of a folder. One that reports a size of zero, as ramfs and some FUSE file systems
+     * do, is never full.
+     */
     static Disk of(Path folder) {
+        // Finding the store reads the system's table of mounts, so it is done once.
+        AtomicReference<FileStore> found = new AtomicReference<>();
+        AtomicBoolean logged = new AtomicBoolean();
         return () -> {
-            FileStore store = Files.getFileStore(folder);
-            return new Room(store.getTotalSpace(), store.getUsableSpace());
+            if (found.get() == null) {
+                found.set(Files.getFileStore(folder));
+            }
+            long total = found.get().getTotalSpace();
+            if (total > 0) {
+                return new Room(total, found.get().getUsableSpace());
+            }
+            if (!logged.getAndSet(true)) {
+                LoggerFactory.getLogger(Disk.class)
+                        .warn(
+                                "the volume of {} reports no size, so its free space is not"
+                                        + " watched",
+                                folder);
+            }
+            return ENDLESS.room();
         };
     }
 }

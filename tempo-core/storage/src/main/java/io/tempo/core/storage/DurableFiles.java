@@ -1,8 +1,12 @@
 package io.tempo.core.storage;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
@@ -11,10 +15,20 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 
 /** File operations that survive a power cut once they have returned. */
 public final class DurableFiles {
+
+    private static final Logger LOG = LoggerFactory.getLogger(DurableFiles.class);
+
+    /** EINVAL, ENOTSUP and ENOSYS, of which Java gives only the text. */
+    private static final Set<String> UNSUPPORTED =
+            Set.of("Invalid argument", "Operation not supported", "Function not implemented");
+
+    private static final AtomicBoolean WARNED = new AtomicBoolean();
 
     private static final int REPLACE_ATTEMPTS = 100;
     private static final Duration REPLACE_PAUSE = Duration.ofMillis(20);
@@ -33,13 +47,39 @@ public final class DurableFiles {
     /**
      * Forces the names in a directory to the disk: what was created, renamed or deleted there. Does
      * nothing on Windows, where Java cannot open a directory and NTFS journals these changes.
+     * On a file system that cannot force directories, it warns once.
      */
     public static void forceDirectory(Path directory) throws IOException {
-        if (!isWindows(directory)) {
+        if (isWindows(directory)) {
+            return;
+        }
+        try {
             force(directory);
+        } catch (IOException e) {
+            if (!UNSUPPORTED.contains(String.valueOf(e.getMessage()))) {
+                throw e;
+            }
+            if (!WARNED.getAndSet(true)) {
+                LOG.warn(
+                        "the file system of {} cannot sync directories ({}), so a power failure may lose new files",
+                        directory,
+                        e.getMessage());
+            }
         }
     }
 
+    /**
+     * Gives a file that no longer changes a second name, and forces it to the disk. Copies it if no
+     * hard link is possible. The directory is not forced.
+     */
+    public static void linkOrCopy(Path file, Path target) throws IOException {
+        try {
+            Files.createLink(target, file);
+        } catch (UnsupportedOperationException | FileSystemException e) {
+            Files.copy(file, target);
+        }
+        force(target);
+    }
     /** Renames a file atomically, replacing the target. The directory is not forced. */
     static void replace(Path source, Path target) throws IOException {
         for (int attempt = 1; ; attempt++) {

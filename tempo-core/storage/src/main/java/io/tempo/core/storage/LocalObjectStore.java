@@ -2,6 +2,9 @@ package io.tempo.core.storage;
 
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.parquet.RangeReader;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -27,6 +30,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -41,6 +45,8 @@ import java.util.regex.Pattern;
  */
 public final class LocalObjectStore implements ObjectStore {
 
+    private static final Logger LOG = LoggerFactory.getLogger(LocalObjectStore.class);
+
     /** Begins the names of files and folders that are no objects. */
     private static final String SCRATCH = ".tmp";
 
@@ -51,6 +57,9 @@ public final class LocalObjectStore implements ObjectStore {
     private static final Pattern BESIDE_BLOCKS =
             Pattern.compile("(?!@|overrides/)[^/]+/(?![0-9a-f-]{36}(/|$)).+");
 
+    private static final Pattern TENANT_OR_BLOCK = Pattern.compile("[^/]+(/[0-9a-f-]{36})?");
+
+    private final Set<Path> reportedLinks = ConcurrentHashMap.newKeySet();
     private final Path root;
     private final Guard guard;
     private final ScratchDirectory scratch;
@@ -108,12 +117,7 @@ public final class LocalObjectStore implements ObjectStore {
         Path target = path(key);
         Path temporary = temporary();
         try {
-            try {
-                Files.createLink(temporary, file);
-            } catch (UnsupportedOperationException | FileSystemException e) {
-                Files.copy(file, temporary);
-            }
-            DurableFiles.force(temporary);
+            DurableFiles.linkOrCopy(file, temporary);
             moveIntoPlace(temporary, target);
         } finally {
             Files.deleteIfExists(temporary);
@@ -372,7 +376,7 @@ public final class LocalObjectStore implements ObjectStore {
     }
 
     private void removeEmptyParents(Path path) {
-        for (Path dir = path.getParent(); !dir.equals(root); dir = dir.getParent()) {
+        for (Path dir = path.getParent(); !dir.equals(root) && !Files.isSymbolicLink(dir); dir = dir.getParent()) {
             try {
                 Files.deleteIfExists(dir);
             } catch (IOException notEmpty) {
@@ -444,8 +448,17 @@ public final class LocalObjectStore implements ObjectStore {
         public FileVisitResult visitFile(Path file, BasicFileAttributes a) {
             if (a.isRegularFile() && !isScratch(file) && !file.equals(identityFile)) {
                 found.accept(new ObjectInfo(key(file), a.size(), a.lastModifiedTime().toInstant()));
+            } else if (a.isSymbolicLink() && hidesBlocks(file) && reportedLinks.add(file)) {
+                LOG.warn(
+                        "{} is a symbolic link, so queries and retention leave out the blocks behind it."
+                                + " Move the folder there, or use a bind mount",
+                        file);
             }
             return FileVisitResult.CONTINUE;
+        }
+
+        private boolean hidesBlocks(Path link) {
+            return TENANT_OR_BLOCK.matcher(key(link)).matches() && Files.isDirectory(link);
         }
 
         private String key(Path file) {

@@ -16,6 +16,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 
 /**
  * A directory for this process' unfinished files, beside those of other processes on the same
@@ -27,6 +28,8 @@ final class ScratchDirectory {
     private static final Logger LOG = LoggerFactory.getLogger(ScratchDirectory.class);
     private static final String LOCK = "lock";
 
+    private static final Pattern DIRECTORY = Pattern.compile("[0-9a-f-]{36}");
+    private static final Pattern FILE = Pattern.compile("\\d+|lock(\\.new)?");
     /**
      * Those of this process. Their locks must not be tried: closing a file gives up every lock that
      * the process has on it (POSIX).
@@ -72,7 +75,7 @@ final class ScratchDirectory {
         try {
             // Closed first: Windows cannot delete a directory with an open file.
             lockFile.close();
-            FileTrees.delete(own);
+            FileTrees.delete(own, ScratchDirectory::isOurs);
             OWN.remove(own);
             Files.deleteIfExists(parent);
         } catch (IOException e) {
@@ -85,8 +88,8 @@ final class ScratchDirectory {
     void removeAbandoned() throws IOException {
         try (DirectoryStream<Path> children = Files.newDirectoryStream(parent)) {
             for (Path child : children) {
-                if (isAbandoned(child)) {
-                    FileTrees.delete(child);
+                if (DIRECTORY.matcher(child.getFileName().toString()).matches() && isAbandoned(child)) {
+                    FileTrees.delete(child, ScratchDirectory::isOurs);
                 }
             }
         } catch (NoSuchFileException none) {
@@ -97,6 +100,12 @@ final class ScratchDirectory {
         } catch (IOException inUse) {
             LOG.debug("kept: {}", parent);
         }
+    }
+
+    /** Other programs may use a folder of the same name. */
+    private static boolean isOurs(Path file) {
+        return FILE.matcher(file.getFileName().toString()).matches()
+                && DIRECTORY.matcher(file.getParent().getFileName().toString()).matches();
     }
 
     private static boolean isAbandoned(Path directory) {

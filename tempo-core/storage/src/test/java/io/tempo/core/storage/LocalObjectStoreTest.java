@@ -14,6 +14,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 class LocalObjectStoreTest extends ObjectStoreContract {
@@ -33,7 +35,7 @@ class LocalObjectStoreTest extends ObjectStoreContract {
     void unfinishedFilesOfTheDeadAreRemovedAndThoseOfTheLivingKept() throws IOException {
         ObjectOutput unfinished = store.create("t/unfinished");
         unfinished.write(bytes("half"));
-        Path dead = directory.resolve("store/.tmp/1f0c0c5c-dead");
+        Path dead = directory.resolve("store/.tmp/" + UUID.randomUUID());
         Files.createDirectories(dead);
         Files.write(dead.resolve("lock"), new byte[0]);
         Files.write(dead.resolve("7"), bytes("half"));
@@ -51,11 +53,26 @@ class LocalObjectStoreTest extends ObjectStoreContract {
 
     @Test
     void abandonedFilesWithoutALockAreRemovedByAge() throws IOException {
-        Path dead = directory.resolve("store/.tmp/old");
+        Path dead = directory.resolve("store/.tmp/" + UUID.randomUUID());
         Files.createDirectories(dead);
         Files.setLastModifiedTime(dead, FileTime.from(Instant.now().minusSeconds(7200)));
         new LocalObjectStore(directory.resolve("store")).close();
         assertThat(dead).doesNotExist();
+    }
+
+    @Test
+    void temporaryFilesOfOtherProgramsAreKept() throws IOException {
+        Path scratch = directory.resolve("store/.tmp");
+        List<Path> files =
+                Stream.of("7", "upload/7", UUID.randomUUID() + "/part").map(scratch::resolve).toList();
+        for (Path file : files) {
+            Files.createDirectories(file.getParent());
+            Files.write(file, bytes("x"));
+            Files.setLastModifiedTime(file, FileTime.from(Instant.EPOCH));
+            Files.setLastModifiedTime(file.getParent(), FileTime.from(Instant.EPOCH));
+        }
+        new LocalObjectStore(directory.resolve("store")).close();
+        assertThat(files).allMatch(Files::exists);
     }
 
     @Test

@@ -13,9 +13,12 @@ import io.tempo.core.block.BloomShard;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.parquet.ColumnCache;
+import io.tempo.core.parquet.ParquetException;
+import io.tempo.core.parquet.ParquetFile;
 import io.tempo.core.parquet.RangeReader;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectInfo;
+import io.tempo.core.storage.ObjectKeys;
 import io.tempo.core.storage.ObjectOutput;
 import io.tempo.core.storage.ObjectStore;
 
@@ -151,12 +154,12 @@ public final class BlockStore implements AutoCloseable {
 
     // ---- what there is ----
 
-    /** Whoever has objects; folders whose name cannot be a tenant's are left out. */
+    /** The top-level folders with a valid tenant name, which may include those of other programs. */
     public List<TenantId> tenants() throws IOException {
         List<TenantId> tenants = new ArrayList<>();
         for (String folder : objects.listFolders("")) {
             try {
-                tenants.add(new TenantId(folder));
+                tenants.add(new TenantId(ObjectKeys.check(folder)));
             } catch (IllegalArgumentException notATenant) {
                 continue;
             }
@@ -171,7 +174,8 @@ public final class BlockStore implements AutoCloseable {
 
     /**
      * Blocks that nobody has finished, or has deleted to the end: of which there is no meta that
-     * counts, and nothing that was written since some time.
+     * counts, and nothing that was written since some time. Without a meta, a folder counts only if
+     * it has nothing but {@link BlockFiles}.
      */
     public Set<UUID> remains(TenantId tenant, Instant since) throws IOException {
         TenantListing listing = TenantListing.of(objects, tenant);
@@ -180,12 +184,37 @@ public final class BlockStore implements AutoCloseable {
         Set<UUID> folders = listing.unchangedSince(since);
         folders.removeIf(
                 id ->
-                        (listing.has(id, META) && !emptied.contains(id))
+                        (listing.has(id, META) ? !emptied.contains(id) : listing.hasForeignFiles(id))
                                 || listing.has(id, COMPACTED_META)
                                 || stranded.withoutMeta().contains(id));
         return folders;
     }
 
+    /**
+     * Whether a folder has another program's {@code data.parquet}, which is a common name. A file
+     * that is cut off counts as a block's, since Tempo writes local files in place.
+     */
+    public boolean hasForeignData(TenantId tenant, UUID folder) throws IOException {
+        try {
+            RangeReader file = objects.open(key(tenant, folder, DATA));
+            // A complete file ends with PAR1, or with PARE if it is encrypted.
+            return file.size() > 8
+                    && file.read(file.size() - 4, 3).equals(StandardCharsets.US_ASCII.encode("PAR"))
+                    && ParquetFile.open(file, 0).schema().leaves().stream()
+                            .noneMatch(leaf -> leaf.path().equals("RootServiceName"));
+        } catch (NoSuchObjectException none) {
+            return false;
+        } catch (ParquetException unsupported) {
+            return true;
+        }
+    }
+
+    /** The {@link BlockFiles} in the folder of a block, without any other objects. */
+    public List<ObjectInfo> files(TenantId tenant, UUID block) throws IOException {
+        return objects.list(key(tenant, block, "")).stream()
+                .filter(object -> BlockFiles.isKey(object.key()))
+                .toList();
+    }
     /** Null if the name of a folder is not a block's. */
     static UUID uuid(String folder) {
         if (folder.length() != 36) {
@@ -459,12 +488,12 @@ public final class BlockStore implements AutoCloseable {
         objects.rename(key(tenant, block, META), key(tenant, block, COMPACTED_META));
     }
 
-    /** Deletes all objects of a block, the metas first, so that it is never listed half gone. */
+    /** Deletes the {@link #files} of a block, the metas first, so that it is never listed half gone. */
     public void delete(TenantId tenant, UUID block) throws IOException {
         objects.delete(key(tenant, block, META_COPY));
         objects.delete(key(tenant, block, META));
         objects.delete(key(tenant, block, COMPACTED_META));
-        for (ObjectInfo object : objects.list(tenant.value() + '/' + block + '/')) {
+        for (ObjectInfo object : files(tenant, block)) {
             objects.delete(object.key());
         }
         forget(tenant, block);
@@ -508,12 +537,24 @@ public final class BlockStore implements AutoCloseable {
         String protobuf = tenant.value() + '/' + TENANT_INDEX_PROTOBUF;
         String json = tenant.value() + '/' + TENANT_INDEX_JSON;
         if (index.blocks().isEmpty()) {
-            objects.delete(protobuf);
-            objects.delete(json);
+            deleteIndex(protobuf, TenantIndexCodec::readProtobuf);
+            deleteIndex(json, TenantIndexCodec::readJson);
         } else {
             write(protobuf, index, TenantIndexCodec::writeProtobuf);
             write(json, index, TenantIndexCodec::writeJson);
         }
+    }
+
+    /** The folder may be another program's, with a file of the same name. */
+    private void deleteIndex(String key, TenantIndexCodec.Reader form) throws IOException {
+        try {
+            if (form.read(objects.get(key), key).blocks().isEmpty()) {
+                return;
+            }
+        } catch (NoSuchObjectException | DamagedBlockException notAnIndex) {
+            return;
+        }
+        objects.delete(key);
     }
 
     private void write(String key, TenantIndex index, TenantIndexCodec.Writer form)

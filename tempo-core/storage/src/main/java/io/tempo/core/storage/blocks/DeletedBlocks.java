@@ -15,6 +15,7 @@ import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.UUID;
+import java.util.regex.Pattern;
 
 /**
  * The ids of the blocks that were deleted in the last 90 days. They tell a process with an old disk
@@ -25,6 +26,8 @@ import java.util.UUID;
  */
 public record DeletedBlocks(ObjectStore objects) {
     static final String FOLDER = "@deleted";
+
+    private static final Pattern KEY = Pattern.compile(FOLDER + "/[^/]+/\\d{4}-\\d\\d-\\d\\d");
 
     private static final Duration KEPT = Duration.ofDays(90);
 
@@ -52,7 +55,8 @@ public record DeletedBlocks(ObjectStore objects) {
     /** Whether a block was deleted. Reads one object for each day since the block's start. */
     public boolean contains(TenantId tenant, UUID block, Instant start) throws IOException {
         for (ObjectInfo day : objects.list(folder(tenant))) {
-            if (day.modified().isAfter(start.minus(CLOCK_SKEW))
+            if (KEY.matcher(day.key()).matches()
+                    && day.modified().isAfter(start.minus(CLOCK_SKEW))
                     && read(day.key()).contains(block.toString())) {
                 return true;
             }
@@ -71,7 +75,7 @@ public record DeletedBlocks(ObjectStore objects) {
     /** Deletes the old records of all tenants. */
     public void prune(Instant now) throws IOException {
         for (ObjectInfo day : objects.list(FOLDER + '/')) {
-            if (day.modified().isBefore(now.minus(KEPT))) {
+            if (KEY.matcher(day.key()).matches() && day.modified().isBefore(now.minus(KEPT))) {
                 objects.delete(day.key());
             }
         }

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.ToDoubleFunction;
 
 /** What is measured of polling. */
@@ -22,6 +23,7 @@ final class PollMetrics {
     private final Map<TenantId, OfTenant> tenants = new ConcurrentHashMap<>();
 
     private static final class OfTenant {
+        final AtomicBoolean isRegistered = new AtomicBoolean();
         volatile int length;
         volatile int builder;
         volatile Instant indexCreatedAt;
@@ -45,8 +47,13 @@ final class PollMetrics {
         sample.stop(duration);
     }
 
+    /** A folder gets its gauges with its first block: until then it may be another program's. */
     void length(TenantId tenant, int blocks) {
-        of(tenant).length = blocks;
+        OfTenant of = of(tenant);
+        of.length = blocks;
+        if (blocks > 0 && !of.isRegistered.getAndSet(true)) {
+            register(tenant, of);
+        }
     }
 
     void builder(TenantId tenant, boolean builds) {
@@ -70,15 +77,13 @@ final class PollMetrics {
     }
 
     private OfTenant of(TenantId tenant) {
-        return tenants.computeIfAbsent(tenant, this::register);
+        return tenants.computeIfAbsent(tenant, _ -> new OfTenant());
     }
 
-    private OfTenant register(TenantId tenant) {
-        OfTenant of = new OfTenant();
+    private void register(TenantId tenant, OfTenant of) {
         gauge("tempodb_blocklist_length", tenant, of, o -> o.length);
         gauge("tempodb_blocklist_tenant_index_builder", tenant, of, o -> o.builder);
         gauge("tempodb_blocklist_tenant_index_age_seconds", tenant, of, this::indexAge);
-        return of;
     }
 
     private double indexAge(OfTenant of) {

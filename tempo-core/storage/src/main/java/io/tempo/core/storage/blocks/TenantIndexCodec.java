@@ -62,8 +62,12 @@ final class TenantIndexCodec {
         void write(TenantIndex index, OutputStream out) throws IOException;
     }
 
-    // ---- protobuf ----
+    /** Reads one form of an index. */
+    interface Reader {
+        TenantIndex read(byte[] bytes, String key) throws IOException;
+    }
 
+    // ---- protobuf ----
     static void writeProtobuf(TenantIndex index, OutputStream out) throws IOException {
         try (OutputStream zstd = new ZstdOutputStream(new KeptOpen(out))) {
             TenantIndexProtobuf.write(index, zstd);

@@ -38,6 +38,7 @@ public final class TenantListing {
         /** Bit {@code i} is set if the folder has object {@code i} of {@link #NOTED}. */
         int objects;
 
+        boolean hasForeignFiles;
         Instant metaModified;
         Instant compactedModified;
         Instant lastModified = Instant.MIN;
@@ -65,6 +66,10 @@ public final class TenantListing {
         }
         Folder folder = folders.computeIfAbsent(id, _ -> new Folder());
         String name = object.key().substring(slash + 1);
+        if (!BlockFiles.isName(name)) {
+            folder.hasForeignFiles = true;
+            return;
+        }
         int noted = NOTED.indexOf(name);
         folder.objects |= noted < 0 ? 0 : 1 << noted;
         if (name.equals(BlockStore.META)) {
@@ -99,7 +104,12 @@ public final class TenantListing {
         return folder != null && folder.has(name);
     }
 
-    /** A new set of the folders in which nothing was written since a time. */
+    /** Whether a listed folder has anything but {@link BlockFiles}, at any depth. */
+    boolean hasForeignFiles(UUID block) {
+        return folders.get(block).hasForeignFiles;
+    }
+
+    /** A new set of the folders in which no file of a block was written since a time. */
     Set<UUID> unchangedSince(Instant time) {
         return where(folder -> folder.lastModified.isBefore(time));
     }

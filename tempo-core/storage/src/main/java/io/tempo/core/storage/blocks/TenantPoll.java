@@ -126,8 +126,8 @@ final class TenantPoll {
      *     has written the index since the last poll: who has stopped to do so may not come back
      */
     Result poll(TenantId tenant, boolean builds) throws IOException {
-        metrics.builder(tenant, builds);
         TenantIndex stored = null;
+        IOException indexError = null;
         if (!builds) {
             try {
                 SeenIndex before = indexes.get(tenant);
@@ -138,25 +138,28 @@ final class TenantPoll {
                                 : !before.createdAt.equals(stored.createdAt());
                 if (isCurrent || !settings.fallback()) {
                     takenFromIndex.add(tenant);
+                    metrics.builder(tenant, false);
                     return new Result(
                             stored.blocks(), stored.damaged(), indexes.get(tenant).seenChanges);
                 }
-                metrics.builder(tenant, true);
             } catch (IOException e) {
-                metrics.indexError(tenant);
                 if (!settings.fallback()) {
+                    metrics.indexError(tenant);
                     throw e;
                 }
-                // New tenants have no index yet, and there may be thousands of them.
-                LOG.atLevel(e instanceof NoSuchObjectException ? Level.DEBUG : Level.WARN)
-                        .log(
-                                "no index of tenant {}, listing its blocks: {}",
-                                tenant,
-                                FileFailure.describe(e));
+                indexError = e;
             }
         }
         Instant began = clock.instant();
         Result found = list(tenant, stored);
+        metrics.builder(tenant, builds || indexError == null);
+        // A folder without blocks has no index, and may be another program's.
+        if (indexError != null && !found.blocks.isEmpty()) {
+            metrics.indexError(tenant);
+            // New tenants have no index yet, and there may be thousands of them.
+            LOG.atLevel(indexError instanceof NoSuchObjectException ? Level.DEBUG : Level.WARN)
+                    .log("no index of tenant {}, listed its blocks: {}", tenant, FileFailure.describe(indexError));
+        }
         tidyUp(tenant, new TenantIndex(began, found.blocks, found.damaged), found.seenChanges);
         return found;
     }
@@ -306,7 +309,7 @@ final class TenantPoll {
             metrics.indexError(tenant);
             LOG.warn("the index of tenant {} could not be written: {}", tenant, FileFailure.describe(e));
         }
-        if (found.blocks().isEmpty() && settings.deleteEmptyTenants()) {
+        if (found.blocks().isEmpty() && found.damaged().isEmpty() && settings.deleteEmptyTenants()) {
             try {
                 deleteLeftovers(tenant, found.createdAt());
             } catch (IOException e) {
@@ -473,28 +476,37 @@ final class TenantPoll {
         }
     }
 
-    /** Deletes what is left of a tenant, if all of it is old and nobody has written an index. */
+    /** Deletes the {@link BlockFiles} of a tenant, if all are old and nobody has written an index. */
     private void deleteLeftovers(TenantId tenant, Instant now) throws IOException {
         Instant youngest = now.minus(settings.emptyTenantDeletionAge());
-        Set<ObjectInfo> left = Set.copyOf(store.objects().list(tenant.value() + '/'));
+        List<String> indexKeys =
+                List.of(tenant + "/" + BlockStore.TENANT_INDEX_PROTOBUF, tenant + "/" + BlockStore.TENANT_INDEX_JSON);
+        Set<ObjectInfo> left = new HashSet<>();
+        store.objects()
+                .forEach(
+                        tenant.value() + '/',
+                        object -> {
+                            if (BlockFiles.isKey(object.key()) || indexKeys.contains(object.key())) {
+                                left.add(object);
+                            }
+                        });
         // To a clock that is ahead, a first block that is being uploaded looks old too.
         if (!left.equals(leftovers.put(tenant, left))) {
             return;
         }
+        Set<UUID> folders = new HashSet<>();
         for (ObjectInfo object : left) {
-            String name = object.key().substring(tenant.value().length() + 1);
-            if (object.modified().isAfter(youngest)
-                    || name.equals(BlockStore.TENANT_INDEX_PROTOBUF)
-                    || name.equals(BlockStore.TENANT_INDEX_JSON)) {
+            if (object.modified().isAfter(youngest) || indexKeys.contains(object.key())) {
                 return;
             }
+            folders.add(BlockStore.blockOf(object.key()).orElseThrow());
         }
-        for (ObjectInfo object : left) {
-            store.objects().delete(object.key());
+        for (UUID folder : folders) {
+            if (!store.hasForeignData(tenant, folder)) {
+                store.delete(tenant, folder);
+                LOG.info("deleted the remains of block {} of empty tenant {}", folder, tenant);
+            }
         }
         leftovers.remove(tenant);
-        if (!left.isEmpty()) {
-            LOG.info("deleted {} remaining objects of empty tenant {}", left.size(), tenant);
-        }
     }
 }

@@ -98,12 +98,12 @@ final class TenantPollTest {
                 new TenantIndex(clock.instant(), new TenantBlocks(List.of(live), List.of())));
     }
 
-    /** Polls twice, since only a second poll deletes. Each fails at its first write or deletion. */
+    /** Polls twice, since only a second poll deletes. Each fails to write or delete the index. */
     private void pollWithFailingIndexWrites(TenantPoll poll) throws IOException {
         for (int i = 0; i < 2; i++) {
             objects.failWhen(
                     (operation, key) -> {
-                        if (operation.equals("create") || operation.equals("delete")) {
+                        if (key.startsWith("a/index.")) {
                             objects.heal();
                             throw new IOException("no answer for " + key);
                         }
@@ -124,8 +124,10 @@ final class TenantPollTest {
 
     @ParameterizedTest
     @CsvSource({
-        "a/note, true, 0",
-        "a/note, false, 1",
+        "a/00000000-0000-0000-0000-000000000001/bloom-0, true, 0",
+        "a/00000000-0000-0000-0000-000000000001/bloom-0, false, 1",
+        "a/00000000-0000-0000-0000-000000000001/meta.json, true, 1",
+        "a/note, true, 1",
         "a/index.pb.zst, true, 1",
         "a/index.json.gz, true, 1"
     })
