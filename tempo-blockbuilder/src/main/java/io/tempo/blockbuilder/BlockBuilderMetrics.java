@@ -28,6 +28,7 @@ final class BlockBuilderMetrics {
     final Counter recordsWithoutTenant;
     final Counter unreadableRecords;
     final Counter deletedRecords;
+    final Counter truncatedRecords;
     final Counter recreatedPartitions;
     final Counter sectionFailures;
     final Counter ticks;
@@ -76,6 +77,7 @@ final class BlockBuilderMetrics {
         recordsWithoutTenant = dropped("invalid_tenant");
         unreadableRecords = dropped("unreadable_batch");
         deletedRecords = dropped("deleted");
+        truncatedRecords = dropped("truncated");
         recreatedPartitions = registry.counter(PREFIX + "recreated_partitions_total");
         sectionFailures = registry.counter(PREFIX + "section_failures_total");
         ticks = registry.counter(PREFIX + "ticks_total");

@@ -341,7 +341,7 @@ final class BuilderSession implements AutoCloseable {
                 if (!mayTick(p, cutter, spans)) {
                     return Optional.empty();
                 }
-                tick(p.number());
+                tick(p);
                 ticked = true;
                 continue;
             }
@@ -448,11 +448,13 @@ final class BuilderSession implements AutoCloseable {
     }
 
     /** Writes a record that ends a section, since nothing else came that did. */
-    private void tick(int partition) throws IOException, InterruptedException {
+    private void tick(OwnedPartition p) throws IOException, InterruptedException {
         String topic = settings.kafka().topic();
         try {
-            producer.send(SpanLogTick.record(topic, partition, clock.millis()))
-                    .get(TICK_SECONDS, TimeUnit.SECONDS);
+            p.lastTick(
+                    producer.send(SpanLogTick.record(topic, p.number(), clock.millis()))
+                            .get(TICK_SECONDS, TimeUnit.SECONDS)
+                            .offset());
             metrics.ticks.increment();
         } catch (ExecutionException e) {
             throw new IOException(

@@ -32,6 +32,11 @@ final class OwnedPartition {
     /** Epoch of the leader who told {@link #endOffset}; empty if not known. */
     private Optional<Integer> endEpoch = Optional.empty();
 
+    /** Keeps {@link #doneUpTo} if it goes back in a truncated log before it asks for the end. */
+    private long doneBeforeReset;
+
+    private long lastTick = -1;
+
     /** It has gone back in a truncated log, and the checkpoint or the commit does not say so yet. */
     private boolean rewound;
 
@@ -139,8 +144,31 @@ final class OwnedPartition {
         repeats = Optional.of(beforeNextSection);
     }
 
+    /** Where the log ended when its leader was last asked, with that leader's epoch. */
+    OffsetAndMetadata end() {
+        return new OffsetAndMetadata(endOffset, endEpoch, "");
+    }
+
+    /** The records before this offset of the log of {@link #end} are in blocks or have no spans. */
+    private long doneUpTo() {
+        return Math.max(doneBeforeReset, Math.max(nextOffset, idleEnd));
+    }
+
+    /** Notes the offset of a tick that this process has written. */
+    void lastTick(long offset) {
+        lastTick = offset;
+    }
+
+    /** The records of the log of {@link #end} from an offset on that may have spans in no block. */
+    long unstoredFrom(long offset) {
+        long from = Math.max(offset, doneUpTo());
+        int ticks = from <= lastTick && lastTick < endOffset ? 1 : 0;
+        return Math.max(0, endOffset - from - ticks);
+    }
+
     void endOffset(long offset) {
         endOffset = offset;
+        doneBeforeReset = 0;
         if (silent) {
             silent = false;
             succeeded();
@@ -279,6 +307,7 @@ final class OwnedPartition {
 
     /** The next section begins elsewhere than was thought. */
     void reset(OffsetAndMetadata position, CommitTimes since) {
+        doneBeforeReset = doneUpTo();
         nextOffset = position.offset();
         leaderEpoch = position.leaderEpoch();
         cycle = UNKNOWN_CYCLE;

@@ -2,6 +2,7 @@ package io.tempo.blockbuilder;
 
 import io.tempo.core.ingest.kafka.BlocksKnown;
 import io.tempo.core.ingest.kafka.LogPartition;
+import io.tempo.core.ingest.kafka.LogPositions;
 import io.tempo.core.ingest.kafka.PartitionCheckpoint;
 import io.tempo.core.ingest.kafka.PartitionLag;
 import io.tempo.core.ingest.kafka.Section;
@@ -296,12 +297,14 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
                         admin.topic().toString(),
                         offset,
                         Math.max(offset, idleEnd),
-                        partition.position().leaderEpoch());
+                        partition.position().leaderEpoch(),
+                        partition.end().leaderEpoch().filter(_ -> idleEnd > offset));
         PartitionCheckpoint stored = partition.checkpoint();
         if (stored == null
                 || !stored.topicId().equals(now.topicId())
                 || !stored.position().equals(now.position())
-                || stored.idleEnd() < now.idleEnd()) {
+                || stored.idleEnd() < now.idleEnd()
+                || (now.idleEpoch().isPresent() && !now.idleEpoch().equals(stored.idleEpoch()))) {
             now.write(objects, settings.kafka().topic(), partition.number());
             partition.checkpoint(now);
         }
@@ -382,6 +385,7 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
 
     /** Takes note of where a partition ends, and of records that are gone. */
     private void ends(OwnedPartition partition, OffsetAndMetadata end) throws InterruptedException {
+        countTruncated(partition, end);
         partition.endOffset(end.offset());
         boolean hasNewLeader = partition.ledBy(end.leaderEpoch());
         long next = partition.nextOffset();
@@ -403,6 +407,28 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
             rewind(partition, intact);
         } else if (!resumeWithoutEpoch(partition, intact.offset())) {
             readOtherTopic(partition, intact.offset());
+        }
+    }
+
+    /** Reports the records that a partition had when it was last asked, and that reach no block. */
+    private void countTruncated(OwnedPartition partition, OffsetAndMetadata end) {
+        OffsetAndMetadata former = partition.end();
+        if (partition.unstoredFrom(0) == 0) {
+            return;
+        }
+        OffsetAndMetadata intact =
+                LogPositions.hasNewLeader(former, end.leaderEpoch())
+                        ? reader.intactUpTo(partition.log(), former)
+                        : LogPositions.intactUpTo(former, Optional.empty(), end.offset());
+        long lost = partition.unstoredFrom(intact.offset());
+        if (lost > 0) {
+            metrics.truncatedRecords.increment(lost);
+            LOG.error(
+                    "data loss in partition {}: the brokers have lost {} records before offset {}"
+                            + " that were in no block; use 3 replicas with min.insync.replicas=2",
+                    partition.number(),
+                    lost,
+                    former.offset());
         }
     }
 
@@ -465,14 +491,10 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
     private void rewind(OwnedPartition partition, OffsetAndMetadata to) {
         LOG.error(
                 "the brokers have lost records of partition {}, which is in blocks up to offset {};"
-                        + " resuming at offset {}{}",
+                        + " {}",
                 partition.number(),
                 partition.nextOffset(),
-                to.offset(),
-                to.leaderEpoch().isPresent()
-                        ? ", where the log was truncated"
-                        : ". No leader epoch tells where the loss begins, so records that were"
-                                + " written since may be missing from blocks");
+                LogPositions.describeResumption(to));
         reader.release(partition.log());
         partition.ignored(reader.committed(partition.log()));
         partition.reset(to, times(to.offset(), Optional.empty()));
@@ -539,7 +561,8 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
      */
     private boolean truncated(OwnedPartition partition, LogTruncationException e)
             throws InterruptedException {
-        OffsetAndMetadata diverges = e.divergentOffsets().get(partition.log().topicPartition());
+        OffsetAndMetadata diverges =
+                LogPositions.divergence(e, partition.log().topicPartition()).orElse(null);
         if (diverges == null) {
             return outOfRange(partition);
         }
@@ -611,7 +634,7 @@ final class OwnedPartitions implements SpanLogListener, AutoCloseable {
         } else if (!recreated) {
             return;
         }
-        partition.checkpoint(new PartitionCheckpoint(topicId, from, first, Optional.empty()));
+        partition.checkpoint(new PartitionCheckpoint(topicId, from, first, Optional.empty(), Optional.empty()));
         try {
             partition.checkpoint().write(objects, settings.kafka().topic(), partition.number());
         } catch (IOException e) {

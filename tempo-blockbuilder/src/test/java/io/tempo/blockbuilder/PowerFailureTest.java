@@ -150,7 +150,11 @@ final class PowerFailureTest {
     private void removeEpochs() throws Exception {
         PartitionCheckpoint stored = checkpoint().orElseThrow();
         new PartitionCheckpoint(
-                        stored.topicId(), stored.offset(), stored.idleEnd(), Optional.empty())
+                        stored.topicId(),
+                        stored.offset(),
+                        stored.idleEnd(),
+                        Optional.empty(),
+                        Optional.empty())
                 .write(store.objects(), TOPIC, 0);
         OffsetAndMetadata commit = log.committed(TOPIC, 0).orElseThrow();
         commit(new OffsetAndMetadata(commit.offset(), commit.metadata()));

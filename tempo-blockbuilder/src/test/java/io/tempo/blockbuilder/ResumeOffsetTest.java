@@ -8,6 +8,7 @@ import io.tempo.core.ingest.kafka.BlocksKnown;
 import io.tempo.core.ingest.kafka.PartitionCheckpoint;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.ingest.kafka.SectionCommit;
+import io.tempo.core.testing.BatchDamage;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -64,7 +65,11 @@ final class ResumeOffsetTest {
     private void removeEpochs() throws Exception {
         PartitionCheckpoint stored = builder.checkpoint();
         new PartitionCheckpoint(
-                        stored.topicId(), stored.offset(), stored.idleEnd(), Optional.empty())
+                        stored.topicId(),
+                        stored.offset(),
+                        stored.idleEnd(),
+                        Optional.empty(),
+                        Optional.empty())
                 .write(builder.store.objects(), TOPIC, 0);
         OffsetAndMetadata commit = builder.committed();
         builder.commit(new OffsetAndMetadata(commit.offset(), commit.metadata()));
@@ -444,5 +449,63 @@ final class ResumeOffsetTest {
 
         assertThat(builder.storedSpans()).containsExactly(30L, 50L);
         assertThat(builder.store.list(SteppedBuilder.TENANT).live()).hasSize(1);
+    }
+
+    private double truncatedRecords() {
+        return builder.metrics
+                .counter("tempo_block_builder_records_dropped_total", "reason", "truncated")
+                .count();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 0, 4", "1, 9, 4", "5, 0, 2", "5, 9, 2"})
+    void lostRecordsThatWereInNoBlockAreCountedOnce(int firstLost, int newRecords, int lost)
+            throws Exception {
+        builder.write(1, 2);
+        builder.run();
+        // Offsets 0 and 1 are in a block, and 2 is a tick.
+        builder.objects.failWhen(
+                (_, key) -> {
+                    if (key.startsWith("acme/")) {
+                        throw new IOException("the bucket is down");
+                    }
+                });
+        builder.write(3, 4, 5, 6);
+        builder.cycle();
+        kafka.damage("spans-0", BatchDamage.CUT, firstLost);
+        builder.write(LongStream.range(10, 10 + newRecords).toArray());
+        builder.objects.failWhen((_, _) -> {});
+
+        builder.run();
+
+        assertThat(truncatedRecords()).isEqualTo(lost);
+    }
+
+    @Test
+    void lossOfStoredRecordsAndTheirTickIsNotCounted() throws Exception {
+        builder.write(1, 2);
+        builder.run();
+        kafka.damage("spans-0", BatchDamage.CUT, 1);
+
+        builder.write(11);
+        builder.run();
+
+        assertThat(builder.storedSpans()).containsExactly(1L, 2L, 11L);
+        assertThat(truncatedRecords()).isZero();
+    }
+
+    @Test
+    void idleEndOfTheCheckpointGetsTheEpochOfANewLeader() throws Exception {
+        builder.write(1, 2);
+        builder.run();
+        builder.run();
+        assertThat(builder.checkpoint().idlePosition())
+                .isEqualTo(new OffsetAndMetadata(3, Optional.of(0), ""));
+
+        kafka.heal("spans-0");
+        builder.run();
+
+        assertThat(builder.checkpoint().idlePosition())
+                .isEqualTo(new OffsetAndMetadata(3, Optional.of(1), ""));
     }
 }

@@ -41,6 +41,7 @@ final class SteppedBuilder {
 
     final SimulatedKafka kafka = SimulatedKafka.stepped(Instant.parse("2026-01-01T00:00:00Z"));
     final SpanLogKit log;
+    final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
 
     /** The bucket as the block-builder sees it. */
     final FaultyObjectStore objects;
@@ -134,7 +135,7 @@ final class SteppedBuilder {
                             TestBuilder.store(objects),
                             TestBuilder.NO_LIMITS,
                             kafka.clock(),
-                            new SimpleMeterRegistry(),
+                            metrics,
                             kafka);
             builder.admin().ensureTopic();
             session = builder.connect();

@@ -104,9 +104,9 @@ public final class Distributor {
         return refusedOrigins;
     }
 
-    /** As {@link DistributorMetrics#deletedRecords}. */
-    Counter deletedRecords() {
-        return metrics.deletedRecords();
+    /** As {@link DistributorMetrics#droppedRecords}. */
+    Counter droppedRecords(String reason) {
+        return metrics.droppedRecords(reason);
     }
 
     /** The counters of a receiver, to pass to {@link #ingest}. */

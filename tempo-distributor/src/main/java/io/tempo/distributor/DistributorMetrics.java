@@ -37,10 +37,10 @@ final class DistributorMetrics {
                 registry.counter("tempo_receiver_refused_messages_total", tags));
     }
 
-    /** Counts the records of a Kafka receiver that were deleted from the topic unread. */
-    Counter deletedRecords() {
+    /** Counts the records of a Kafka receiver that Kafka has lost before they were stored. */
+    Counter droppedRecords(String reason) {
         return Counter.builder("tempo_distributor_records_dropped_total")
-                .tag("reason", "deleted")
+                .tag("reason", reason)
                 .register(registry);
     }
 

@@ -93,9 +93,9 @@ final class Inlet {
         return distributor.allowance(tenant);
     }
 
-    /** As {@link Distributor#deletedRecords}. */
-    Counter deletedRecords() {
-        return distributor.deletedRecords();
+    /** As {@link Distributor#droppedRecords}. */
+    Counter droppedRecords(String reason) {
+        return distributor.droppedRecords(reason);
     }
 
     /** Counts and logs a message that is refused before its spans can be counted. */

@@ -8,6 +8,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.micrometer.core.instrument.Counter;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.config.KafkaReceiverConfig;
+import io.tempo.core.ingest.kafka.LogPositions;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
 import io.tempo.core.model.SizeSettings;
 import io.tempo.core.model.TenantId;
@@ -21,7 +22,7 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.LogTruncationException;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.KafkaException;
@@ -48,7 +49,8 @@ import java.util.function.LongSupplier;
  * exporter writes them. Offsets are committed after the spans are stored, so a crash loses nothing,
  * and records that are read again are recognized as retries. A record that can never be stored is
  * skipped, counted and logged, and so are records that Kafka deletes before they are stored. A
- * partition without a commit is read from its beginning; see {@link InitialOffsets}.
+ * partition without a commit is read from its beginning; see {@link InitialOffsets}. After Kafka
+ * has lost records, reading resumes by the rule of {@link LogPositions}.
  *
  * <p>Records that a limit holds back wait in a {@link KafkaBacklog}. With one tenant, their
  * partition is paused; with several, the others read on ({@link TenantOffsets}). The consumer keeps
@@ -88,7 +90,9 @@ final class KafkaReceiver implements AutoCloseable {
     private final Executor workers;
     private final Environment environment;
     private final InitialOffsets initialOffsets;
+    private final boolean usesEpochs;
     private final Counter deletedRecords;
+    private final Counter truncatedRecords;
 
     /** An outage of the brokers can last longer than retries are recognized. */
     private final Map<TopicPartition, FailedCommit> failedCommits = new HashMap<>();
@@ -122,7 +126,9 @@ final class KafkaReceiver implements AutoCloseable {
         this.workers = workers;
         this.environment = environment;
         initialOffsets = new InitialOffsets(config.initialOffset());
-        deletedRecords = inlet.deletedRecords();
+        usesEpochs = config.useLeaderEpoch();
+        deletedRecords = inlet.droppedRecords("deleted");
+        truncatedRecords = inlet.droppedRecords("truncated");
         thread = Thread.ofPlatform().name("kafka-receiver").daemon().unstarted(this::run);
     }
 
@@ -227,10 +233,13 @@ final class KafkaReceiver implements AutoCloseable {
             if (!initialOffsets.knowsTopics()) {
                 return;
             }
-            poll();
+            ConsumerRecords<byte[], byte[]> records = poll();
+            records.partitions().forEach(name -> add(name, records.records(name)));
             consumer.assignment().forEach(this::notePosition);
+            // These include the offsets that have no record.
+            records.nextOffsets().forEach(this::reached);
             backlog.store();
-            commit();
+            commit(records.partitions());
             offsets.forEach(this::takeTurns);
             Set<TopicPartition> paused = new HashSet<>();
             offsets.forEach(
@@ -245,19 +254,40 @@ final class KafkaReceiver implements AutoCloseable {
             consumer.resume(Sets.difference(consumer.paused(), paused));
         }
 
-        private void poll() {
+        private ConsumerRecords<byte[], byte[]> poll() {
             boolean idle =
                     backlog.isEmpty()
                             && offsets.values().stream().noneMatch(TenantOffsets::anyBehind);
             try {
-                consumer.poll(idle ? POLL_TIME : POLL_TIME_WITH_BACKLOG).forEach(this::add);
+                return consumer.poll(idle ? POLL_TIME : POLL_TIME_WITH_BACKLOG);
             } catch (OffsetOutOfRangeException e) {
                 recover(e);
+                return ConsumerRecords.empty();
             }
         }
 
-        private void add(ConsumerRecord<byte[], byte[]> record) {
-            TopicPartition partition = new TopicPartition(record.topic(), record.partition());
+        private void add(TopicPartition partition, List<ConsumerRecord<byte[], byte[]>> records) {
+            for (ConsumerRecord<byte[], byte[]> record : records) {
+                // Kafka checks only the consumer's position, which may have gone back for a tenant.
+                OffsetAndMetadata position = offsetsOf(partition, record.offset()).position();
+                if (LogPositions.isReplacement(record, position)) {
+                    rewind(
+                            partition,
+                            new OffsetAndMetadata(record.offset(), position.leaderEpoch(), ""));
+                    return;
+                }
+                add(partition, record);
+                reached(partition, LogPositions.after(record));
+            }
+        }
+
+        private void reached(TopicPartition partition, OffsetAndMetadata position) {
+            if (usesEpochs) {
+                offsetsOf(partition, position.offset()).reached(position);
+            }
+        }
+
+        private void add(TopicPartition partition, ConsumerRecord<byte[], byte[]> record) {
             byte[] value = record.value() == null ? new byte[0] : record.value();
             String header = KafkaTenants.header(record.headers());
             Optional<TenantId> tenant = tenantOf(header);
@@ -317,45 +347,85 @@ final class KafkaReceiver implements AutoCloseable {
             boolean atEnd = positions.anyBehind() && consumer.currentLag(partition).orElse(1) <= 0;
             positions
                     .nextSeek(backlog::isEmpty, atEnd)
-                    .ifPresent(offset -> consumer.seek(partition, offset));
+                    .ifPresent(offset -> seek(partition, offset));
+        }
+
+        /** With the latest epoch that was read, so that Kafka reports a loss before the offset. */
+        private void seek(TopicPartition partition, long offset) {
+            Optional<Integer> epoch = offsets.get(partition).position().leaderEpoch();
+            consumer.seek(partition, new OffsetAndMetadata(offset, epoch, ""));
         }
 
         private void recover(OffsetOutOfRangeException e) {
-            Map<TopicPartition, OffsetAndMetadata> diverging =
-                    e instanceof LogTruncationException truncation
-                            ? truncation.divergentOffsets()
-                            : Map.of();
-            e.offsetOutOfRangePartitions()
-                    .forEach((name, offset) -> recover(name, offset, diverging.get(name)));
+            e.offsetOutOfRangePartitions().forEach((name, offset) -> recover(name, offset, e));
         }
 
-        /**
-         * Reads on in a partition that does not have the consumer's position.
-         *
-         * @param diverging from where the log has other records than were read; null if unknown
-         */
-        private void recover(TopicPartition partition, long position, OffsetAndMetadata diverging) {
+        /** Reads on in a partition that does not have the consumer's position. */
+        private void recover(TopicPartition partition, long position, OffsetOutOfRangeException e) {
             TenantOffsets positions = offsetsOf(partition, position);
             long oldest = consumer.beginningOffsets(Set.of(partition), BROKER_TIME).get(partition);
             if (position < oldest) {
                 long lostFrom = positions.skipTo(oldest);
-                consumer.seek(partition, positions.next());
+                seek(partition, positions.position().offset());
                 reportDeleted(partition, lostFrom, oldest);
                 return;
             }
-            long from = diverging == null ? oldest : diverging.offset();
+            if (!recreated(Set.of(partition)).isEmpty()) {
+                readRecreated(partition);
+                return;
+            }
+            // Without its epoch, which would only make the consumer fail again.
+            OffsetAndMetadata next = new OffsetAndMetadata(positions.position().offset());
+            rewind(
+                    partition,
+                    LogPositions.intactUpTo(
+                            next,
+                            LogPositions.divergence(e, partition).filter(_ -> usesEpochs),
+                            consumer.endOffsets(Set.of(partition), BROKER_TIME).get(partition)));
+        }
+
+        /** The partitions whose commit is gone: Kafka deletes commits with their topic. */
+        private List<TopicPartition> recreated(Set<TopicPartition> partitions) {
+            Set<TopicPartition> asked =
+                    Set.copyOf(Sets.intersection(partitions, committed.keySet()));
+            Map<TopicPartition, OffsetAndMetadata> commits =
+                    asked.isEmpty() ? Map.of() : consumer.committed(asked, BROKER_TIME);
+            return asked.stream().filter(name -> commits.get(name) == null).toList();
+        }
+
+        private void readRecreated(TopicPartition partition) {
+            long oldest = consumer.beginningOffsets(Set.of(partition), BROKER_TIME).get(partition);
             log.error(
-                    "{}: {} does not continue at offset {}: the brokers have lost records, or the"
-                            + " topic was recreated. Reading from offset {}; any records that were"
-                            + " there before and were not stored are lost",
+                    "{}: {} has lost its committed offset, so the topic was recreated. Reading it"
+                            + " from its beginning; records of the former topic that were not"
+                            + " stored are lost",
+                    key,
+                    partition);
+            countUnstored(partition, 0);
+            committed.remove(partition);
+            backlog.remove(Set.of(partition));
+            resume(partition, TenantCommit.at(oldest));
+        }
+
+        /** Resumes in a log that has lost records. */
+        private void rewind(TopicPartition partition, OffsetAndMetadata intact) {
+            TenantCommit stored = offsets.get(partition).stored();
+            log.error(
+                    "{}: the brokers have lost records of {}, which was read up to offset {}; {}",
                     key,
                     partition,
-                    position,
-                    from);
+                    stored.next(),
+                    LogPositions.describeResumption(intact));
+            countUnstored(partition, intact.offset());
             backlog.remove(Set.of(partition));
-            resume(
-                    partition,
-                    diverging == null ? TenantCommit.at(from) : positions.stored().truncate(from));
+            resume(partition, stored.truncate(intact));
+        }
+
+        /** Counts the lost records from the first one on that was read and not stored. */
+        private void countUnstored(TopicPartition partition, long lostFrom) {
+            TenantCommit stored = offsets.get(partition).stored();
+            truncatedRecords.increment(
+                    (double) Math.max(0, stored.next() - Math.max(lostFrom, stored.offset())));
         }
 
         private void reportDeleted(TopicPartition partition, long from, long oldest) {
@@ -375,11 +445,15 @@ final class KafkaReceiver implements AutoCloseable {
 
         private void resume(TopicPartition partition, TenantCommit commit) {
             offsets.put(partition, positionsAt(commit));
-            consumer.seek(partition, commit.next());
+            seek(partition, commit.next());
         }
 
-        /** Commits what is stored. A new partition is committed without records too. */
-        private void commit() {
+        /**
+         * Commits what is stored. A new partition is committed without records too.
+         *
+         * @param fetched the partitions that have just had records
+         */
+        private void commit(Set<TopicPartition> fetched) {
             Map<TopicPartition, OffsetAndMetadata> changed = new HashMap<>();
             offsets.forEach(
                     (partition, positions) -> {
@@ -392,6 +466,11 @@ final class KafkaReceiver implements AutoCloseable {
                 return;
             }
             try {
+                // A backlog can outlast its topic, whose successor must not get its offsets.
+                for (TopicPartition name : recreated(Sets.difference(changed.keySet(), fetched))) {
+                    readRecreated(name);
+                    changed.put(name, offsets.get(name).toCommit());
+                }
                 consumer.commitSync(changed, BROKER_TIME);
             } catch (KafkaException e) {
                 for (TopicPartition name :
@@ -447,7 +526,8 @@ final class KafkaReceiver implements AutoCloseable {
                     consumer.seekToBeginning(Set.of(partition));
                 } else {
                     committed.put(partition, commit);
-                    resume(partition, storedOf(partition, commit));
+                    TenantCommit stored = storedOf(partition, commit);
+                    resume(partition, usesEpochs ? stored : stored.withEpoch(Optional.empty()));
                 }
             }
         }

@@ -32,9 +32,11 @@ import java.util.TreeMap;
  * which can delay their records, but never loses or repeats one.
  *
  * @param next all earlier records are stored, except as {@code waiting} says
+ * @param leaderEpoch of the record before {@code next}, if it is known. It is committed with the
+ *     first offset that is not stored, since any loss before {@code next} must be noticed
  * @param waiting by the {@linkplain #streamOf stream}
  */
-record TenantCommit(long next, SortedMap<Integer, Waiting> waiting) {
+record TenantCommit(long next, Optional<Integer> leaderEpoch, SortedMap<Integer, Waiting> waiting) {
 
     private static final String BINARY = "streams=";
     private static final String TEXT = "tenants=names_the_tenant/";
@@ -78,7 +80,17 @@ record TenantCommit(long next, SortedMap<Integer, Waiting> waiting) {
 
     /** A commit up to which all records are stored, and none after it. */
     static TenantCommit at(long offset) {
-        return new TenantCommit(offset, new TreeMap<>());
+        return new TenantCommit(offset, Optional.empty(), new TreeMap<>());
+    }
+
+    /** The position of the first new record. */
+    OffsetAndMetadata position() {
+        return new OffsetAndMetadata(next, leaderEpoch, "");
+    }
+
+    /** The same records, with another epoch. */
+    TenantCommit withEpoch(Optional<Integer> epoch) {
+        return new TenantCommit(next, epoch, waiting);
     }
 
     /** The first record that is not stored. */
@@ -86,8 +98,9 @@ record TenantCommit(long next, SortedMap<Integer, Waiting> waiting) {
         return waiting.values().stream().mapToLong(Waiting::first).reduce(next, Math::min);
     }
 
-    /** Forgets the records from an offset on, whose offsets now belong to others. */
-    TenantCommit truncate(long end) {
+    /** Forgets the records from a position on, whose offsets now belong to others. */
+    TenantCommit truncate(OffsetAndMetadata intact) {
+        long end = intact.offset();
         SortedMap<Integer, Waiting> before = new TreeMap<>();
         waiting.forEach(
                 (stream, some) -> {
@@ -96,7 +109,7 @@ record TenantCommit(long next, SortedMap<Integer, Waiting> waiting) {
                         before.put(stream, new Waiting(some.first, stored, some.tenant));
                     }
                 });
-        return new TenantCommit(Math.min(next, end), before);
+        return new TenantCommit(Math.min(next, end), intact.leaderEpoch(), before);
     }
 
     /**
@@ -116,7 +129,7 @@ record TenantCommit(long next, SortedMap<Integer, Waiting> waiting) {
         StringBuilder text = new StringBuilder(TEXT + configured.map(TenantId::value).orElse(""));
         text.append(" " + NEXT + "=" + next);
         positions.forEach((tenant, first) -> text.append(" " + tenant + "=" + first));
-        return Optional.of(new OffsetAndMetadata(offset(), text.toString()));
+        return Optional.of(new OffsetAndMetadata(offset(), leaderEpoch, text.toString()));
     }
 
     /** The binary form. */
@@ -146,7 +159,7 @@ record TenantCommit(long next, SortedMap<Integer, Waiting> waiting) {
             throw new UncheckedIOException("writing to memory failed", e);
         }
         String encoded = BaseEncoding.base64().omitPadding().encode(bytes.toByteArray());
-        return new OffsetAndMetadata(base, BINARY + encoded);
+        return new OffsetAndMetadata(base, leaderEpoch, BINARY + encoded);
     }
 
     /**
@@ -164,7 +177,7 @@ record TenantCommit(long next, SortedMap<Integer, Waiting> waiting) {
         } else if (metadata.startsWith(TEXT)) {
             commit = parseText(metadata.substring(TEXT.length()), configured);
         } else {
-            return at(committed.offset());
+            commit = at(committed.offset());
         }
         if (commit.offset() != committed.offset()) {
             throw new IllegalArgumentException("the metadata belongs to offset " + commit.offset());
@@ -175,7 +188,7 @@ record TenantCommit(long next, SortedMap<Integer, Waiting> waiting) {
                         "position %d is beyond its end, %d".formatted(some.first, commit.next));
             }
         }
-        return commit;
+        return commit.withEpoch(committed.leaderEpoch());
     }
 
     private static TenantCommit parseBinary(long base, String encoded) {
@@ -200,7 +213,7 @@ record TenantCommit(long next, SortedMap<Integer, Waiting> waiting) {
                 }
                 waiting.put(stream, new Waiting(first, List.copyOf(stored), Optional.empty()));
             }
-            return new TenantCommit(next, waiting);
+            return new TenantCommit(next, Optional.empty(), waiting);
         } catch (IOException e) {
             throw new IllegalArgumentException("the metadata is truncated", e);
         }
@@ -219,7 +232,7 @@ record TenantCommit(long next, SortedMap<Integer, Waiting> waiting) {
                 add(waiting, "", first, configured);
             }
         }
-        return new TenantCommit(Long.parseLong(words[2]), waiting);
+        return new TenantCommit(Long.parseLong(words[2]), Optional.empty(), waiting);
     }
 
     private static void add(

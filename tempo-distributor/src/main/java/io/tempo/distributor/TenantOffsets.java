@@ -59,6 +59,9 @@ final class TenantOffsets {
     /** The first offset that has never been taken or passed over. */
     private long next;
 
+    /** The last value of {@link #next} whose leader epoch was told. */
+    private OffsetAndMetadata lastTold;
+
     /** No stream waits from an earlier offset. */
     private long base;
 
@@ -191,6 +194,7 @@ final class TenantOffsets {
         this.maxMetadataLength = maxMetadataLength;
         maxBytes = TenantCommit.bytesIn(maxMetadataLength);
         next = commit.next();
+        lastTold = commit.position();
         base = commit.offset();
         commit.waiting()
                 .forEach(
@@ -312,7 +316,7 @@ final class TenantOffsets {
 
     /**
      * Gives up the records that Kafka has deleted, except those in the backlog. The consumer must
-     * then seek to {@link #next}.
+     * then seek to {@link #position}.
      *
      * @param oldest the first offset that Kafka has
      * @return the first offset that was given up; {@code oldest} or more if there is none
@@ -333,9 +337,16 @@ final class TenantOffsets {
         return lostFrom;
     }
 
-    /** The offset of the first new record. */
-    long next() {
-        return next;
+    /** Notes the epoch of a position that the consumer has reached. */
+    void reached(OffsetAndMetadata position) {
+        if (position.offset() == next) {
+            lastTold = new OffsetAndMetadata(next, position.leaderEpoch(), "");
+        }
+    }
+
+    /** The position of the first new record. */
+    OffsetAndMetadata position() {
+        return lastTold.offset() == next ? lastTold : new OffsetAndMetadata(next);
     }
 
     /**
@@ -394,7 +405,7 @@ final class TenantOffsets {
                             List.copyOf(stream.stored.tailSet(stream.first())),
                             stream.tenant.filter(_ -> stream.hasOneTenant)));
         }
-        return new TenantCommit(next, waiting);
+        return new TenantCommit(next, position().leaderEpoch(), waiting);
     }
 
     /** What to commit. The text form is preferred, so that a downgrade repeats no record. */
@@ -402,7 +413,7 @@ final class TenantOffsets {
         TenantCommit commit = stored();
         base = commit.offset();
         if (streams.isEmpty()) {
-            return new OffsetAndMetadata(next);
+            return position();
         }
         boolean hasOnePosition =
                 configuredStreams.stream()

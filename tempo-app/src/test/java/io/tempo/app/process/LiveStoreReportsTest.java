@@ -8,6 +8,7 @@ import io.tempo.core.ingest.kafka.LiveStoreMember;
 import io.tempo.core.ingest.kafka.SpanLogStatus;
 import io.tempo.core.ingest.kafka.SpanLogStatus.Progress;
 
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.junit.jupiter.api.Test;
 
 import java.time.Instant;
@@ -22,18 +23,23 @@ class LiveStoreReportsTest {
     private final LiveStoreReports reports = new LiveStoreReports(_ -> "zone");
 
     private static List<Progress> report(String instance, long offset) {
-        return List.of(
-                new Progress(
-                        "zone",
-                        OptionalLong.of(20),
-                        Optional.of(new HeldOffset(offset, instance))));
+        return List.of(progress("zone", 20, new HeldOffset(offset, instance).encode()));
+    }
+
+    private static Progress progress(String group, long offset, String metadata) {
+        return new Progress(group, Optional.of(new OffsetAndMetadata(offset, metadata)));
     }
 
     /** The holders of the spans before offset 10 of the only partition. */
     private List<Holder> holders(List<Progress> groups, String... members) {
         SpanLogStatus.Partition partition =
                 new SpanLogStatus.Partition(
-                        0, OptionalLong.of(0), OptionalLong.of(20), List.of(), groups);
+                        0,
+                        OptionalLong.of(0),
+                        OptionalLong.of(20),
+                        Optional.empty(),
+                        List.of(),
+                        groups);
         List<LiveStoreMember> running =
                 Stream.of(members).map(name -> new LiveStoreMember(name, "", "host:1")).toList();
         return reports.holders(
@@ -67,13 +73,12 @@ class LiveStoreReportsTest {
 
     @Test
     void aReportInTheGroupThatALiveStoreHadBeforeItsRestartIsIgnored() {
-        Progress stale =
-                new Progress("old-zone", OptionalLong.of(5), Optional.of(new HeldOffset(0, "a")));
+        Progress stale = progress("old-zone", 5, new HeldOffset(0, "a").encode());
         assertThat(holders(List.of(stale, report("a", 10).getFirst()), "a")).isEmpty();
     }
 
     @Test
     void aLiveStoreOfAnEarlierVersionIsNotAwaited() {
-        assertThat(holders(List.of(new Progress("zone", OptionalLong.of(5))), "old")).isEmpty();
+        assertThat(holders(List.of(progress("zone", 5, "")), "old")).isEmpty();
     }
 }

@@ -91,6 +91,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
     private final UnreadableRecords unreadable;
     private final Counter unreadableBatches;
     private final Counter deletedRecords;
+    private final Counter truncatedRecords;
     private final Counter repeatedRecords;
     private final Clock clock;
     private final LongSupplier nanoTime;
@@ -157,6 +158,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         this.repeatedRecords = RepeatedRecords.counter(registry);
         this.unreadableBatches = dropped(registry, "unreadable_batch");
         this.deletedRecords = dropped(registry, "deleted");
+        this.truncatedRecords = dropped(registry, "truncated");
         this.thread = new SpanLogThread("live-store-poll", settings.kafka(), admin, new Work());
         KafkaUpGauge.register(registry, () -> thread.problem().isEmpty());
         this.upkeep =
@@ -270,7 +272,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
         public void run(SpanLogTopic topic) throws InterruptedException {
             watch.forgetFormerAddress();
             LogConsumer consumer =
-                    new LogConsumer(settings, stores, watch, unreadable, repeatedRecords, deletedRecords, takers, clock, partitions);
+                    new LogConsumer(settings, stores, watch, unreadable, repeatedRecords, deletedRecords, truncatedRecords, takers, clock, partitions);
             SpanLogReader mine =
                     new SpanLogReader(
                             settings.kafka(),

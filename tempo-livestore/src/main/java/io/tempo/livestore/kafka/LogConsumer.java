@@ -45,6 +45,7 @@ final class LogConsumer implements SpanLogListener {
     private final UnreadableRecords unreadable;
     private final Counter repeatedRecords;
     private final Counter deletedRecords;
+    private final Counter truncatedRecords;
     private final Executor threads;
     private final Clock clock;
 
@@ -61,6 +62,7 @@ final class LogConsumer implements SpanLogListener {
             UnreadableRecords unreadable,
             Counter repeatedRecords,
             Counter deletedRecords,
+            Counter truncatedRecords,
             Executor threads,
             Clock clock,
             Map<Integer, OwnedPartition> partitions) {
@@ -70,6 +72,7 @@ final class LogConsumer implements SpanLogListener {
         this.unreadable = unreadable;
         this.repeatedRecords = repeatedRecords;
         this.deletedRecords = deletedRecords;
+        this.truncatedRecords = truncatedRecords;
         this.threads = threads;
         this.clock = clock;
         this.partitions = partitions;
@@ -103,7 +106,7 @@ final class LogConsumer implements SpanLogListener {
         try {
             reader.poll(isTaking() ? POLL_WHILE_TAKING : POLL);
         } catch (OffsetOutOfRangeException e) {
-            e.offsetOutOfRangePartitions().forEach((name, offset) -> warn(reader, name, offset));
+            e.partitions().forEach(name -> warn(reader, name, e));
             reader.beginAnew(e.partitions());
         }
         for (OwnedPartition partition : partitions.values()) {
@@ -112,7 +115,8 @@ final class LogConsumer implements SpanLogListener {
         }
     }
 
-    private void warn(SpanLogReader reader, TopicPartition partition, long offset) {
+    private void warn(SpanLogReader reader, TopicPartition partition, OffsetOutOfRangeException lost) {
+        long offset = lost.offsetOutOfRangePartitions().get(partition);
         LOG.warn(
                 "{} has no offset {}: the topic's retention is too short, or records were lost."
                         + " Reading the partition again",
@@ -120,8 +124,9 @@ final class LogConsumer implements SpanLogListener {
                 offset);
         try {
             reader.reportDeleted(partition, offset, deletedRecords);
+            reader.countTruncated(lost, partition, truncatedRecords);
         } catch (RetriableException e) {
-            LOG.warn("Cannot count the deleted records of {}: {}", partition, e.toString());
+            LOG.warn("Cannot count the lost records of {}: {}", partition, e.toString());
         }
     }
 

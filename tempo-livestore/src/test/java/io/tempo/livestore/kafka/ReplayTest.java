@@ -130,6 +130,8 @@ class ReplayTest {
             kit.write(0, 20, 3, kit.now());
 
             kit.awaitAll(reader, 0);
+            assertThat(kit.registry(reader).counter("tempo_live_store_records_dropped_total", "reason", "truncated").count())
+                    .isEqualTo(restarts ? 0 : end);
         }
     }
 

@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.Config;
 import io.tempo.core.ingest.kafka.KafkaUpGauge;
 import io.tempo.core.ingest.kafka.LogPartition;
+import io.tempo.core.ingest.kafka.LogPositions;
 import io.tempo.core.ingest.kafka.PartitionLag;
 import io.tempo.core.ingest.kafka.ReadProgress;
 import io.tempo.core.ingest.kafka.RepeatedRecords;
@@ -89,6 +90,9 @@ public final class LogReader implements AutoCloseable {
 
         /** The position that Kafka no longer had, which is later than the commit. */
         OptionalLong lostOffset = OptionalLong.empty();
+
+        /** From there on, Kafka has replaced the records that were read. */
+        Optional<OffsetAndMetadata> divergence = Optional.empty();
 
         Optional<RepeatedRecords> repeats = Optional.empty();
     }
@@ -237,7 +241,7 @@ public final class LogReader implements AutoCloseable {
         partitions.forEach(
                 (partition, reading) -> {
                     if (reading.oldestOffset.isEmpty()) {
-                        reading.oldestOffset = findStart(from, partition, reading.lostOffset);
+                        reading.oldestOffset = findStart(from, partition, reading);
                     }
                 });
         try {
@@ -253,6 +257,8 @@ public final class LogReader implements AutoCloseable {
                         Long lost = e.offsetOutOfRangePartitions().get(partition.topicPartition());
                         if (lost != null) {
                             reading.lostOffset = OptionalLong.of(lost);
+                            reading.divergence =
+                                    LogPositions.divergence(e, partition.topicPartition());
                         }
                     });
         }
@@ -269,7 +275,8 @@ public final class LogReader implements AutoCloseable {
      * Begins to read; returns the first offset that is recent enough, or empty if Kafka does not
      * tell.
      */
-    private OptionalLong findStart(SpanLogReader from, LogPartition partition, OptionalLong lost) {
+    private OptionalLong findStart(SpanLogReader from, LogPartition partition, Reading reading) {
+        OptionalLong lost = reading.lostOffset;
         if (!from.hasLeader(partition)) {
             return OptionalLong.empty();
         }
@@ -278,7 +285,9 @@ public final class LogReader implements AutoCloseable {
             long oldestOffset = from.times().firstSince(partition.topicPartition(), oldest);
             long start = oldestOffset;
             OffsetAndMetadata committed = from.committed(partition);
-            if (committed != null
+            if (reading.divergence.isPresent()) {
+                start = Math.max(start, reading.divergence.get().offset());
+            } else if (committed != null
                     && committed.offset() > start
                     && committed.offset() <= from.times().end(partition.topicPartition())) {
                 start = committed.offset();

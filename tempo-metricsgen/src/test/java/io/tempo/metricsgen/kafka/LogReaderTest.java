@@ -132,6 +132,23 @@ class LogReaderTest {
     }
 
     @Test
+    void aTruncatedLogIsReadFromWhereItDiverges() throws Exception {
+        try (Reading reading = new Reading("a", "")) {
+            send(40);
+            SimulatedKafka.Flushed flushed = kafka.flush("spans");
+            send(40);
+            send(40);
+            Eventually.until("it has all", () -> reading.calls() == 120);
+
+            kafka.losePower(flushed, /* losesCommits= */ false);
+            send(30);
+
+            Eventually.until("it has the new spans", () -> reading.calls() >= 150);
+            assertThat(reading.calls()).isEqualTo(150);
+        }
+    }
+
+    @Test
     void aGeneratorWithoutKafkaSaysSoAndResumes() throws Exception {
         try (Reading reading = new Reading("a", "")) {
             send(10);

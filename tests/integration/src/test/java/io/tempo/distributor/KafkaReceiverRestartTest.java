@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
@@ -67,7 +68,8 @@ class KafkaReceiverRestartTest {
         kit.refused = _ -> false;
         kit.run(A_WHILE, receivers);
         assertThat(kit.stored()).isEqualTo(kit.sent);
-        assertThat(kit.committed(TOPIC, 0)).isEqualTo(new OffsetAndMetadata(kit.sent.size()));
+        assertThat(kit.committed(TOPIC, 0))
+                .isEqualTo(new OffsetAndMetadata(kit.sent.size(), Optional.of(0), ""));
     }
 
     @Test
@@ -200,7 +202,8 @@ class KafkaReceiverRestartTest {
             kit.run(A_MOMENT, receiver);
             receiver.stop();
 
-            assertThat(kit.committed(TOPIC, 0)).isEqualTo(new OffsetAndMetadata(1, metadata));
+            assertThat(kit.committed(TOPIC, 0))
+                    .isEqualTo(new OffsetAndMetadata(1, Optional.of(0), metadata));
         }
     }
 }

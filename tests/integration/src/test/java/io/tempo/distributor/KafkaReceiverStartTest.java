@@ -6,7 +6,6 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.testing.BatchDamage;
 
 import org.apache.kafka.clients.admin.NewPartitions;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -202,17 +201,6 @@ class KafkaReceiverStartTest {
 
         assertThat(kit.stored()).isEqualTo(kit.sent);
         assertThat(kit.committed(TOPIC, 0).offset()).isEqualTo(2);
-    }
-
-    @Test
-    void aCommitBeyondTheEndSkipsNoRecord() throws Exception {
-        kit.create(TOPIC, 1);
-        kit.send(TOPIC, 0, SHOP, 2);
-        kit.commit(TOPIC, 0, new OffsetAndMetadata(100));
-
-        run(KEYS);
-
-        assertThat(kit.stored()).isEqualTo(kit.sent);
     }
 
     @ParameterizedTest

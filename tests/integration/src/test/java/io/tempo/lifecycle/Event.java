@@ -24,6 +24,7 @@ enum Event {
     PRODUCE(3, model -> model.topic.produce()),
     PRODUCE_BACKLOG(2, model -> model.topic.produceBacklog()),
     OVERTAKE_RECEIVER(1, model -> model.topic.overtake()),
+    TRUNCATE_RECEIVER_TOPIC(1, model -> model.topic.truncate()),
     ADD_RECEIVER_PARTITION(1, model -> model.topic.addPartition()),
     STORE_TEMPO_2_BLOCKS(3, model -> model.tempo2.storeHistory()),
 
@@ -74,6 +75,7 @@ enum Event {
     PAUSE_LIVE_STORE(2, model -> model.faults.pauseLiveStore(), MICROSERVICES),
     CHANGE_PARTITIONS(2, model -> model.faults.changePartitions(), MICROSERVICES),
     TRUNCATE_LOG(2, model -> model.faults.truncateLog(), MICROSERVICES),
+    TRUNCATE_LOG_IN_REDACTION(1, model -> model.faults.truncateLogDuringRedaction(), MICROSERVICES),
     CHANGE_BROKER_VERSION(1, model -> model.faults.upgradeOrDowngradeBroker(), MICROSERVICES),
 
     QUERY(12, model -> model.query(model.someTenant(), false).checkSome(3)),

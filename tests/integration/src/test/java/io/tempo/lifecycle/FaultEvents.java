@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /** Kills, pauses, rebalances and old disks. */
 final class FaultEvents {
@@ -263,6 +264,32 @@ final class FaultEvents {
         model.query(TENANT, false).checkSome(2);
     }
 
+    /** The log becomes shorter than the mark of a redaction that waits for the block-builders. */
+    void truncateLogDuringRedaction() {
+        SimulatedKafka kafka = model.simulation.kafka();
+        model.deployment.processes().forEach(SimulatedProcess::resume);
+        model.store.awaitRepairs();
+        model.topic.awaitConsumed();
+        model.senders.sendLateSpansBefore(Instant.MAX);
+        List<String> builders = names("block-builder");
+        builders.forEach(model.deployment::kill);
+        model.senders.send(model.senders.newRequests(TENANT, 12));
+        model.senders.sendLateSpansBefore(Instant.MAX);
+        model.run(1);
+        SimulatedKafka.Flushed flushed = kafka.flush(Deployment.SPAN_LOG);
+        // Only these are lost, so the oracle loses nothing.
+        IntStream.range(0, partitions).forEach(model.topic::tick);
+        model.redactions.redactRecent(TENANT);
+        model.run(2);
+        kafka.losePower(flushed, /* losesCommits= */ false);
+        for (int ticks = 0; ticks < 12; ticks++) {
+            model.run(1);
+            model.redactions.follow();
+        }
+        builders.forEach(this::startAgain);
+        model.run(4);
+    }
+
     private List<String> names(String target) {
         return model.deployment.processes(target).stream().map(SimulatedProcess::name).toList();
     }
@@ -273,7 +300,7 @@ final class FaultEvents {
             String key = PartitionCheckpoint.key(Deployment.SPAN_LOG, partition);
             if (model.exists(key)) {
                 String json = new String(model.read(key), UTF_8);
-                byte[] former = json.replaceFirst(",\"leaderEpoch\":\\d+", "").getBytes(UTF_8);
+                byte[] former = json.replaceAll(",\"\\w+Epoch\":\\d+", "").getBytes(UTF_8);
                 model.deployment.storage().write(key, former);
             }
         }

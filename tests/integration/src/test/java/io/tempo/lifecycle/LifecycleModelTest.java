@@ -129,6 +129,8 @@ class LifecycleModelTest {
                         + "PAUSE_LIVE_STORE,PAUSE_BLOCK_BUILDER:1,CHECK_AT_REST",
                 WAIT_FOR_LIVE_STORE);
         check("MICROSERVICES,4096,TRUNCATE_LOG:1,CHECK_AT_REST", RESUMED_AT_TRUNCATION);
+        check("MICROSERVICES,1,TRUNCATE_LOG_IN_REDACTION,CHECK_AT_REST", FINISHED_REDACTIONS);
+        check("MONOLITHIC,1,TRUNCATE_RECEIVER_TOPIC,CHECK_AT_REST", RESUMED_AT_TRUNCATION);
 
         assertThat(runner.coverage.happened()).contains(Event.values());
     }
@@ -261,6 +263,22 @@ class LifecycleModelTest {
                 FINISHED_REDACTIONS,
                 RESUMED_AT_TRUNCATION,
                 RESUMED_WITHOUT_EPOCH);
+    }
+
+    @Test
+    @FullSuite
+    void truncatedTopicOfTheKafkaReceiverRestoresNoRedactedSpans() throws IOException {
+        check(
+                "MONOLITHIC,1,PRODUCE,RUN_MINUTES,QUERY,REDACT_BY_ID:1,AWAIT_REDACTIONS,"
+                        + "TRUNCATE_RECEIVER_TOPIC:1,TRUNCATE_RECEIVER_TOPIC:2,CHECK_AT_REST",
+                FINISHED_REDACTIONS,
+                RESUMED_AT_TRUNCATION);
+    }
+
+    @Test
+    @FullSuite
+    void redactionWaitsForBlockBuildersAfterATruncation() throws IOException {
+        check("MICROSERVICES,4096,TRUNCATE_LOG_IN_REDACTION:1,CHECK_AT_REST", FINISHED_REDACTIONS);
     }
 
     @Test

@@ -4,7 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.util.concurrent.Futures;
 
+import io.tempo.core.ingest.kafka.SpanLogTick;
+import io.tempo.core.testing.kafka.SimulatedKafka;
 import io.tempo.lifecycle.ModelSpan.State;
+import io.tempo.simulation.Deployment;
 import io.tempo.simulation.SimulatedProcess;
 
 import org.apache.kafka.clients.admin.Admin;
@@ -138,6 +141,38 @@ final class ReceiverTopic {
         Futures.getUnchecked(admin.createPartitions(Map.of(TOPIC, more)).all());
         produce(ends.size() - 1, requests());
         stopped.forEach(model.deployment::start);
+    }
+
+    /** The broker loses records that are stored, and gives their offsets to new ones. */
+    void truncate() {
+        model.deployment.processes().forEach(SimulatedProcess::resume);
+        model.store.awaitRepairs();
+        prime();
+        awaitConsumed();
+        SimulatedKafka.Flushed flushed = model.simulation.kafka().flush(TOPIC);
+        for (int i = 0; i < 3; i++) {
+            produce(0, requests());
+        }
+        // Longer than retries are recognized, which would hide records that are read again.
+        model.runFor(Duration.ofMinutes(16));
+        List<String> stopped =
+                model.deployment.processes("distributor").stream()
+                        .map(SimulatedProcess::name)
+                        .toList();
+        stopped.forEach(model.deployment::stop);
+        model.simulation.kafka().losePower(flushed, /* losesCommits= */ false);
+        for (int records = model.pick(List.of(1, 3, 5)); records > 0; records--) {
+            produce(0, requests());
+        }
+        stopped.forEach(model.deployment::start);
+        model.run(3);
+    }
+
+    /** Writes a record without spans to a partition of the span log. */
+    void tick(int partition) {
+        long now = model.now().toEpochMilli();
+        Futures.getUnchecked(
+                producer.send(SpanLogTick.record(Deployment.SPAN_LOG, partition, now)));
     }
 
     // ---- records ----

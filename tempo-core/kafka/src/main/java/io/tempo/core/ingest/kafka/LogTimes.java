@@ -68,11 +68,13 @@ public final class LogTimes {
      * its beginning if Kafka cannot tell.
      */
     public long firstSince(TopicPartition partition, long unixMillis) {
+        // First, or a record that arrives after the lookup would lie before the end.
+        long end = end(partition);
         Found found = find(partition, unixMillis);
         if (found.failed()) {
             return begin(partition);
         }
-        return found.record() == null ? end(partition) : found.record().offset();
+        return found.record() == null ? end : found.record().offset();
     }
 
     /**

@@ -21,16 +21,22 @@ import java.util.Optional;
  * <p>Kafka's committed offsets belong to a consumer group. Without this record, a new group name or
  * forgotten offsets would turn old records into blocks again, which duplicates spans and restores
  * redacted ones. Stored as {@code span-log.<topic>.<partition>.json}: {@code {"topicId": …,
- * "offset": …, "idleEnd": …, "leaderEpoch": …}}.
+ * "offset": …, "idleEnd": …, "leaderEpoch": …, "idleEpoch": …}}.
  *
  * @param topicId tells the topic from a later one of the same name
  * @param offset the first record of the next section
  * @param idleEnd the records from {@code offset} up to this offset have no spans
  * @param leaderEpoch of the record before {@code offset}. From it Kafka tells whether it has lost
  *     records since, whose offsets it reuses. Versions up to 0.11 and some brokers give none
+ * @param idleEpoch the same for {@code idleEnd}, if that is after {@code offset}. Versions up to
+ *     0.12 give none
  */
 public record PartitionCheckpoint(
-        String topicId, long offset, long idleEnd, Optional<Integer> leaderEpoch) {
+        String topicId,
+        long offset,
+        long idleEnd,
+        Optional<Integer> leaderEpoch,
+        Optional<Integer> idleEpoch) {
 
     /** The key of a partition's checkpoint. It is not in a folder, which would be a tenant. */
     public static String key(String topic, int partition) {
@@ -64,9 +70,12 @@ public record PartitionCheckpoint(
                         json.get("topicId").asText(),
                         json.get("offset").asLong(),
                         json.path("idleEnd").asLong(),
-                        Optional.of(json.path("leaderEpoch"))
-                                .filter(JsonNode::isInt)
-                                .map(JsonNode::asInt)));
+                        epoch(json, "leaderEpoch"),
+                        epoch(json, "idleEpoch")));
+    }
+
+    private static Optional<Integer> epoch(JsonNode json, String name) {
+        return Optional.of(json.path(name)).filter(JsonNode::isInt).map(JsonNode::asInt);
     }
 
     /** Replaces the checkpoint of a partition. */
@@ -78,12 +87,18 @@ public record PartitionCheckpoint(
                         .put("offset", offset)
                         .put("idleEnd", idleEnd);
         leaderEpoch.ifPresent(epoch -> json.put("leaderEpoch", epoch));
+        idleEpoch.ifPresent(epoch -> json.put("idleEpoch", epoch));
         objects.put(key(topic, partition), Json.MAPPER.writeValueAsBytes(json));
     }
 
     /** Where reading resumes. */
     public OffsetAndMetadata position() {
         return new OffsetAndMetadata(offset, leaderEpoch, "");
+    }
+
+    /** The position of {@link #idleEnd}. */
+    public OffsetAndMetadata idlePosition() {
+        return new OffsetAndMetadata(idleEnd, idleEpoch, "");
     }
 
     /** Whether this is later than a commit. After a truncation, a later offset can be the lower. */

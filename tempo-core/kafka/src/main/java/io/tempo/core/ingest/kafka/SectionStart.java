@@ -25,6 +25,8 @@ public record SectionStart(long offset, boolean aligned) {
     public static SectionStart before(
             LogTimes log, TopicPartition partition, SectionSize size, long unixMillis) {
         long first = log.begin(partition);
+        // Before the lookup by time, so that no record that arrives meanwhile is skipped.
+        long end = log.end(partition);
         // One cycle more: of two records in one batch that both have the very time that is looked
         // for Kafka may name the second. Then only who reads on knows where the next cycle begins.
         long cycle = size.cycleOf(unixMillis) - 1;
@@ -42,7 +44,6 @@ public record SectionStart(long offset, boolean aligned) {
             return new SectionStart(found.offset(), aligned);
         }
         // All records are older. The last of them tells whether the next is in a later cycle.
-        long end = log.end(partition);
         return end <= first + 1 ? new SectionStart(first, true) : new SectionStart(end - 1, false);
     }
 

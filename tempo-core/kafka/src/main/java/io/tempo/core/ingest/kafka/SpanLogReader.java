@@ -11,7 +11,6 @@ import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
-import org.apache.kafka.clients.consumer.LogTruncationException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.KafkaException;
@@ -20,7 +19,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.RetriableException;
-import org.apache.kafka.common.errors.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -356,8 +354,7 @@ public final class SpanLogReader implements AutoCloseable {
      * reading the partition. Queries Kafka.
      *
      * @param position with the leader epoch of the record before it, if that is known
-     * @return the position itself if no loss is known; else where the log diverges, with an epoch;
-     *     or, if epochs do not tell, the earlier end of the log, without one
+     * @return as {@link LogPositions#intactUpTo}
      */
     public OffsetAndMetadata intactUpTo(LogPartition partition, OffsetAndMetadata position) {
         TopicPartition name = partition.topicPartition();
@@ -368,26 +365,28 @@ public final class SpanLogReader implements AutoCloseable {
                 position.leaderEpoch().isPresent()
                         ? divergence(partition, position)
                         : Optional.empty();
-        return divergence.orElse(end < position.offset() ? new OffsetAndMetadata(end) : position);
+        return LogPositions.intactUpTo(position, divergence, end);
     }
 
     private Optional<OffsetAndMetadata> divergence(
             LogPartition partition, OffsetAndMetadata position) {
-        TopicPartition name = partition.topicPartition();
         try {
-            consumer.seek(name, position);
-            consumer.position(name);
-            return Optional.empty();
-        } catch (LogTruncationException e) {
-            if (!e.partitions().contains(name)) {
-                throw new TimeoutException(
-                        "the log truncation of another partition must be handled first; will retry",
-                        e);
-            }
-            return Optional.ofNullable(e.divergentOffsets().get(name));
+            return LogPositions.divergence(consumer, partition.topicPartition(), position);
         } finally {
             flow.empty(partition);
         }
+    }
+
+    /** Counts the records that were fetched before a failed poll, and that Kafka has lost since. */
+    public void countTruncated(
+            OffsetOutOfRangeException failure, TopicPartition partition, Counter truncated) {
+        long offset = failure.offsetOutOfRangePartitions().get(partition);
+        OffsetAndMetadata intact =
+                LogPositions.intactUpTo(
+                        new OffsetAndMetadata(offset),
+                        LogPositions.divergence(failure, partition),
+                        times.end(partition));
+        truncated.increment((double) (offset - intact.offset()));
     }
 
     /** The offset after the last record taken, and after any control records that follow it. */

@@ -1,5 +1,7 @@
 package io.tempo.core.ingest.kafka;
 
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -28,6 +30,7 @@ public record SpanLogStatus(
      *
      * @param begin offset of the first record that is left; empty if its leader did not answer
      * @param end offset of the next record that is written; empty if its leader did not answer
+     * @param leaderEpoch of the leader that told {@code end}; empty if the brokers have no epochs
      * @param owners live-stores that have it
      * @param groups how far those are that read it, block-builders first
      */
@@ -35,6 +38,7 @@ public record SpanLogStatus(
             int id,
             OptionalLong begin,
             OptionalLong end,
+            Optional<Integer> leaderEpoch,
             List<LiveStoreMember> owners,
             List<Progress> groups) {
 
@@ -59,15 +63,19 @@ public record SpanLogStatus(
     /**
      * How far a consumer group is in a partition.
      *
-     * @param committed offset of the first record that it has not done yet; empty if it has
+     * @param commit the position of the first record that it has not done yet; empty if it has
      *     committed none
-     * @param held what a live-store has reported with that commit
      */
-    public record Progress(String group, OptionalLong committed, Optional<HeldOffset> held) {
+    public record Progress(String group, Optional<OffsetAndMetadata> commit) {
 
-        /** The progress of a group without a live-store's report. */
-        public Progress(String group, OptionalLong committed) {
-            this(group, committed, Optional.empty());
+        /** The offset of the commit. */
+        public OptionalLong committed() {
+            return commit.stream().mapToLong(OffsetAndMetadata::offset).findAny();
+        }
+
+        /** What a live-store has reported with the commit. */
+        public Optional<HeldOffset> held() {
+            return commit.flatMap(HeldOffset::of);
         }
     }
 

@@ -1,5 +1,9 @@
 package io.tempo.core.ingest.kafka;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.util.concurrent.UncheckedExecutionException;
+
 import io.tempo.core.config.IngestConfig;
 
 import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
@@ -8,12 +12,17 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsResult;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.ListOffsetsResult;
+import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 
+import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,6 +52,13 @@ public final class SpanLogSurvey {
 
     /** Who asks sooner again gets the same answer, so that Kafka is not asked at will. */
     private static final Duration KEPT = Duration.ofSeconds(1);
+
+    /** Its answer never changes. */
+    private record EpochQuestion(int partition, int leaderEpoch, OffsetAndMetadata position) {}
+
+    /** Redactions ask again and again, and each question takes a new consumer. */
+    private final Cache<EpochQuestion, Optional<OffsetAndMetadata>> divergences =
+            CacheBuilder.newBuilder().maximumSize(4_096).build();
 
     private final KafkaClients clients;
     private final IngestConfig.Kafka kafka;
@@ -79,6 +95,46 @@ public final class SpanLogSurvey {
             return last;
         } finally {
             lock.unlock();
+        }
+    }
+
+    /**
+     * As {@link LogPositions#intactUpTo}. Asks Kafka if the partition has had another leader since
+     * the position was taken.
+     *
+     * @param partition from {@link #now}, with its end
+     * @throws IOException if Kafka does not answer within a few seconds
+     */
+    public OffsetAndMetadata intactUpTo(
+            SpanLogStatus.Partition partition, OffsetAndMetadata position) throws IOException {
+        Optional<OffsetAndMetadata> divergence = Optional.empty();
+        if (LogPositions.hasNewLeader(position, partition.leaderEpoch())) {
+            EpochQuestion question =
+                    new EpochQuestion(partition.id(), partition.leaderEpoch().get(), position);
+            try {
+                divergence = divergences.get(question, () -> divergence(question));
+            } catch (ExecutionException | UncheckedExecutionException e) {
+                throw new IOException(
+                        "cannot check whether partition %d has lost records: %s"
+                                .formatted(partition.id(), SpanLogTopic.describe(e.getCause())),
+                        e);
+            }
+        }
+        return LogPositions.intactUpTo(position, divergence, partition.end().orElseThrow());
+    }
+
+    private Optional<OffsetAndMetadata> divergence(EpochQuestion question) {
+        Map<String, Object> settings = KafkaClientSettings.consumer(kafka);
+        settings.put(ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, (int) ANSWER_TIME.toMillis());
+        TopicPartition name = new TopicPartition(kafka.topic(), question.partition);
+        Consumer<?, ?> consumer = clients.consumer(settings);
+        try {
+            consumer.assign(List.of(name));
+            // The consumer compares epochs only once it knows the leader.
+            consumer.endOffsets(List.of(name));
+            return LogPositions.divergence(consumer, name, question.position);
+        } finally {
+            consumer.close(CloseOptions.timeout(Duration.ZERO));
         }
     }
 
@@ -143,21 +199,14 @@ public final class SpanLogSurvey {
         for (TopicPartition partition : partitions) {
             List<SpanLogStatus.Progress> progress = new ArrayList<>();
             committed.forEach(
-                    (group, offsets) -> {
-                        OffsetAndMetadata offset = offsets.get(partition);
-                        progress.add(
-                                new SpanLogStatus.Progress(
-                                        group,
-                                        offset == null
-                                                ? OptionalLong.empty()
-                                                : OptionalLong.of(offset.offset()),
-                                        HeldOffset.of(offset)));
-                    });
+                    (group, offsets) -> progress.add(new SpanLogStatus.Progress(group, Optional.ofNullable(offsets.get(partition)))));
+            Optional<ListOffsetsResultInfo> end = deadline.find(ends.partitionResult(partition));
             found.add(
                     new SpanLogStatus.Partition(
                             partition.partition(),
-                            offset(begins, partition, deadline),
-                            offset(ends, partition, deadline),
+                            offset(deadline.find(begins.partitionResult(partition))),
+                            offset(end),
+                            end.flatMap(ListOffsetsResultInfo::leaderEpoch),
                             owners.of(partition.partition()),
                             progress));
         }
@@ -171,12 +220,8 @@ public final class SpanLogSurvey {
         return admin.listOffsets(questions);
     }
 
-    private static OptionalLong offset(
-            ListOffsetsResult offsets, TopicPartition partition, Deadline deadline)
-            throws InterruptedException {
-        return deadline.find(offsets.partitionResult(partition))
-                .map(result -> OptionalLong.of(result.offset()))
-                .orElse(OptionalLong.empty());
+    private static OptionalLong offset(Optional<ListOffsetsResultInfo> found) {
+        return found.stream().mapToLong(ListOffsetsResultInfo::offset).findAny();
     }
 
     /** Not everybody makes metrics. */

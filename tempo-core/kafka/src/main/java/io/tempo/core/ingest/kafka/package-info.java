@@ -10,6 +10,7 @@
  *       {@code TracePartitioner}.
  *   <li>Reading: {@code SpanLogReader}, with {@code SpanLogThread}, {@code PartitionAssignment} and
  *       {@code DamagedBatches}.
+ *   <li>Positions in a log that may have lost records: {@code LogPositions}.
  *   <li>Sections, which become blocks: {@code Section}, with {@code SectionCutter},
  *       {@code SectionCommit} and {@code PartitionCheckpoint}.
  *   <li>Who reads which partition: {@code PartitionOwners}, with {@code ConsumerGroups} and

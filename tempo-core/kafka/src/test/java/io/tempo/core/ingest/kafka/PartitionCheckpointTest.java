@@ -26,7 +26,7 @@ final class PartitionCheckpointTest {
     private static final Uuid OTHER_TOPIC = new Uuid(2, 2);
 
     private static PartitionCheckpoint checkpoint(Uuid topic) {
-        return new PartitionCheckpoint(topic.toString(), 10, 11, Optional.of(5));
+        return new PartitionCheckpoint(topic.toString(), 10, 11, Optional.of(5), Optional.of(6));
     }
 
     @Test

@@ -2,6 +2,8 @@ package io.tempo.core.ingest.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.reflect.Reflection;
+
 import io.tempo.core.testing.kafka.SimulatedKafka;
 
 import org.apache.kafka.clients.admin.Admin;
@@ -20,6 +22,7 @@ import org.junit.jupiter.api.Test;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -62,6 +65,34 @@ class SectionStartTest {
     void theSectionsAreTheSameWhereBrokersNameTheFirstRecordOfABatch() throws Exception {
         BROKER.searchWithinBatches(false);
         checkRandomLogs("by-batch");
+    }
+
+    @Test
+    void recordsThatArriveDuringALookupByTimeAreNotSkipped() throws Exception {
+        topic("arriving", 1);
+        TopicPartition partition = new TopicPartition("arriving", 0);
+        List<List<Entry>> three = List.of(Collections.nCopies(3, new Entry(T0, 10)));
+        write("arriving", List.of(Collections.nCopies(3, new Entry(T0 - 60_000, 10))), 0, 0);
+        try (Consumer<byte[], byte[]> consumer = consumer()) {
+            assertThat(times(writingAfterALookup(consumer, three)).firstSince(partition, T0))
+                    .isEqualTo(3);
+
+            List<List<Entry>> later = List.of(Collections.nCopies(3, new Entry(T0 + 60_000, 10)));
+            LogTimes log = times(writingAfterALookup(consumer, later));
+            assertThat(SectionStart.before(log, partition, SIZE, T0 + 60_000).offset()).isEqualTo(5);
+        }
+    }
+
+    private static Consumer<?, ?> writingAfterALookup(Consumer<?, ?> consumer, List<List<Entry>> log) {
+        return Reflection.newProxy(
+                Consumer.class,
+                (_, method, arguments) -> {
+                    Object result = method.invoke(consumer, arguments);
+                    if (method.getName().equals("offsetsForTimes")) {
+                        write("arriving", log, 0, 0);
+                    }
+                    return result;
+                });
     }
 
     private static void checkRandomLogs(String topic) throws Exception {

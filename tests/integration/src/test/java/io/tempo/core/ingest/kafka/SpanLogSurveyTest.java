@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /** What operators are told of the span log. */
@@ -119,19 +120,24 @@ class SpanLogSurveyTest {
 
     @Test
     void aGroupThatHasCommittedNothingIsBehindByAllThatIsLeft() {
-        SpanLogStatus.Progress none = new SpanLogStatus.Progress("g", OptionalLong.empty());
-        SpanLogStatus.Progress early = new SpanLogStatus.Progress("g", OptionalLong.of(3));
-        SpanLogStatus.Progress beyond = new SpanLogStatus.Progress("g", OptionalLong.of(30));
+        SpanLogStatus.Progress none = progress("g", OptionalLong.empty());
+        SpanLogStatus.Progress early = progress("g", OptionalLong.of(3));
+        SpanLogStatus.Progress beyond = progress("g", OptionalLong.of(30));
         SpanLogStatus.Partition partition =
                 new SpanLogStatus.Partition(
-                        0, OptionalLong.of(10), OptionalLong.of(25), List.of(), List.of());
+                        0, OptionalLong.of(10), OptionalLong.of(25), Optional.empty(), List.of(), List.of());
         assertThat(partition.lag(none)).hasValue(15);
         assertThat(partition.lag(early)).hasValue(15);
         assertThat(partition.lag(beyond)).hasValue(0);
         SpanLogStatus.Partition silent =
                 new SpanLogStatus.Partition(
-                        0, OptionalLong.empty(), OptionalLong.empty(), List.of(), List.of());
+                        0, OptionalLong.empty(), OptionalLong.empty(), Optional.empty(), List.of(), List.of());
         assertThat(silent.lag(early)).isEmpty();
+    }
+
+    private static SpanLogStatus.Progress progress(String group, OptionalLong committed) {
+        return new SpanLogStatus.Progress(
+                group, committed.stream().mapToObj(OffsetAndMetadata::new).findAny());
     }
 
     private static boolean isComplete(SpanLogStatus status) {
@@ -151,10 +157,11 @@ class SpanLogSurveyTest {
                 id,
                 OptionalLong.of(0),
                 OptionalLong.of(end),
+                Optional.of(0),
                 List.of(MEMBER),
                 List.of(
-                        new SpanLogStatus.Progress("block-builder", built),
-                        new SpanLogStatus.Progress("live-store-zone-a", read)));
+                        progress("block-builder", built),
+                        progress("live-store-zone-a", read)));
     }
 
     private Consumer<byte[], byte[]> liveStore() {
