@@ -396,7 +396,7 @@ public final class Distributor {
                 batch,
                 maxBytes,
                 cut -> {
-                    metrics.truncated(tenant, cut.scope());
+                    metrics.truncated(tenant, cut);
                     counts.truncated(cut.resource());
                     warnings.warn(
                             List.of(tenant, "truncated"),

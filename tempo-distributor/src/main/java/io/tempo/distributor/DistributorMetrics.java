@@ -5,10 +5,9 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.tempo.core.metrics.Histograms;
-import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.otlp.AttributeTruncation;
 
-import java.util.Locale;
 import java.util.Map;
 
 /** The distributor's counters, under the names that Tempo's dashboards use. */
@@ -54,17 +53,13 @@ final class DistributorMetrics {
         counters.receivedSpans.increment(spans);
     }
 
-    void truncated(TenantId tenant, AttributeScope scope) {
-        String label =
-                scope == AttributeScope.INSTRUMENTATION
-                        ? "scope"
-                        : scope.name().toLowerCase(Locale.ROOT);
+    void truncated(TenantId tenant, AttributeTruncation.Cut cut) {
         registry.counter(
                         "tempo_distributor_attributes_truncated_total",
                         "tenant",
                         tenant.value(),
                         "scope",
-                        label)
+                        cut.scopeLabel())
                 .increment();
     }
 

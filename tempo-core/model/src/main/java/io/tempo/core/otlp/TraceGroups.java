@@ -109,6 +109,17 @@ public final class TraceGroups {
         return encodeSpans(start[trace] + from, start[trace] + to, target, offset);
     }
 
+    /** One span of a trace with its resource and scope, as a batch of its own. */
+    public SpanBatch alone(int trace, int span) {
+        byte[] request = new byte[Math.toIntExact(encodedSize(trace, span, span + 1))];
+        encode(trace, span, span + 1, request, 0);
+        try {
+            return OtlpScanner.scan(request);
+        } catch (OtlpException e) {
+            throw new IllegalStateException("a rewritten request is malformed", e);
+        }
+    }
+
     private int encodeSpans(int from, int end, byte[] target, int offset) {
         int at = offset;
         int i = from;

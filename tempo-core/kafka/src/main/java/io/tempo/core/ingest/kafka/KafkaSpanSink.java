@@ -8,8 +8,10 @@ import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.ingest.kafka.ProduceMetrics.Failure;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.otlp.AttributeTruncation;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.otlp.TraceGroups;
+import io.tempo.core.tasks.RateLimitedLogger;
 
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.InterruptException;
@@ -36,8 +38,8 @@ import java.util.function.ToIntFunction;
  * {@code producer_max_buffered_bytes}, and by a quarter of the heap; beyond that a push is refused
  * at once. While no broker has been reached, all are; the sink keeps trying by itself.
  *
- * <p>Spans of a record that the topic finds too large are sent again in smaller ones; only a span
- * that is too large by itself is refused for good.
+ * <p>Spans of a record that the topic finds too large are sent again in smaller ones. A span
+ * that is too large by itself has its longest values cut, and is refused only if it has none.
  *
  * <p>Cost: one copy of the spans' bytes into a record and one into the client's buffer, where they
  * are compressed. Thread-safe.
@@ -45,9 +47,6 @@ import java.util.function.ToIntFunction;
 public final class KafkaSpanSink implements SpanSink, AutoCloseable {
 
     private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
-
-    /** What a trace has in a record beside its bytes, at most. */
-    private static final int ENTRY_OVERHEAD = 32;
 
     /** How much later than promised the client may tell that a record has not been delivered. */
     private static final long ANSWER_GRACE_MILLIS = 2_000;
@@ -60,6 +59,7 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
     private final RecordPacking packing;
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final ProduceMetrics metrics;
+    private final RateLimitedLogger warnings = new RateLimitedLogger(KafkaSpanSink.class);
 
     /**
      * Starts to connect, in the background.
@@ -124,7 +124,16 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
             throw refused(Failure.OTHER, connection.unreadyReason());
         }
         TraceGroups traces = batch.byTrace();
-        long bytes = traces.totalEncodedSize() + (long) traces.count() * ENTRY_OVERHEAD;
+        if (bytesOf(traces) > maxBufferedBytes) {
+            // As when many traces share a resource with a long value. Others need room too.
+            traces =
+                    AttributeTruncation.toFit(
+                                    batch,
+                                    cut -> bytesOf(cut.byTrace()) <= maxBufferedBytes / 2,
+                                    truncations(tenant, "ingest.kafka.producer_max_buffered_bytes, or the heap"))
+                            .byTrace();
+        }
+        long bytes = bytesOf(traces);
         if (bytes > maxBufferedBytes) {
             metrics.failed(Failure.RECORD_TOO_LARGE);
             return new PushResult(
@@ -150,6 +159,25 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
         return new PushResult(refusals);
     }
 
+    private static long bytesOf(TraceGroups traces) {
+        return traces.totalEncodedSize() + (long) traces.count() * SpanRecords.ENTRY_OVERHEAD;
+    }
+
+    /** Counts and logs the values that are cut because of a limit. */
+    private AttributeTruncation.Listener truncations(TenantId tenant, String limit) {
+        return cut -> {
+            metrics.truncated(tenant, cut);
+            warnings.warn(
+                    List.of(tenant, limit),
+                    "truncated attribute {} of tenant {}, which had {} bytes, to write its span to"
+                            + " Kafka; raise {} to keep such values whole",
+                    cut.key(),
+                    tenant,
+                    cut.bytes(),
+                    limit);
+        };
+    }
+
     private void reserve(long bytes) throws IngestBackpressureException {
         if (bufferedBytes.addAndGet(bytes) > maxBufferedBytes) {
             long others = bufferedBytes.addAndGet(-bytes);
@@ -168,8 +196,9 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
         SpanRecords records =
                 new SpanRecords(
                         traces,
-                        kafka.producerMaxRecordSizeBytes(),
+                        RecordSizes.of(kafka).record(),
                         packing,
+                        truncations(tenant, "the topic's max.message.bytes and ingest.kafka.producer_max_record_size_bytes"),
                         (partition, value, parts) ->
                                 send(link, tenant, partition, value, parts, delivery, deadline));
         try {

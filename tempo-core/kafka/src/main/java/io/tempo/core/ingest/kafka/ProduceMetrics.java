@@ -5,6 +5,8 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.tempo.core.metrics.Histograms;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.otlp.AttributeTruncation;
 
 import org.apache.kafka.clients.producer.BufferExhaustedException;
 import org.apache.kafka.common.errors.InterruptException;
@@ -82,6 +84,10 @@ final class ProduceMetrics {
         partitionBytes.computeIfAbsent(partition, this::bytesOf).increment(valueBytes);
         records.increment();
         bytes.increment(valueBytes);
+    }
+
+    void truncated(TenantId tenant, AttributeTruncation.Cut cut) {
+        registry.counter("tempo_distributor_attributes_truncated_total", "tenant", tenant.value(), "scope", cut.scopeLabel()).increment();
     }
 
     void failed(Failure failure) {

@@ -8,7 +8,7 @@ import io.tempo.core.config.IngestConfig;
  * A smaller setting is treated as the brokers' limit for messages or whole requests, into which
  * everything must fit.
  *
- * @param record records are packed up to this size; a larger span gets its own record
+ * @param record records are packed up to this size; a larger span is truncated
  * @param request the largest request of a producer, without its header
  * @param message the largest batch that the topic must accept
  */

@@ -2,15 +2,18 @@ package io.tempo.core.ingest.kafka;
 
 import io.tempo.core.model.BigEndian;
 import io.tempo.core.model.Varint;
+import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.otlp.TraceGroups;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * Makes the values of records out of traces, as {@link SpanLogRecord} reads them. Traces that do
  * not all fit into one record are packed in their order, each record as full as the next trace
  * allows. A trace too large for a record of its own is cut between spans into several entries with
- * its id; a span too large for a record of its own is left out and counted. Records may be packed
+ * its id; a span too large for a record of its own is left to the caller. Records may be packed
  * smaller than the largest that is allowed: then only single spans make larger ones.
  *
  * <p>Cost: one copy of the spans' bytes, one array a record. Used by one thread.
@@ -37,10 +40,17 @@ final class SpanLogEncoder {
     /** The spans of a record: three numbers for each entry, as in {@link #entries}. */
     static final class Parts {
 
+        private final TraceGroups traces;
         private final int[] entries;
 
-        private Parts(int[] entries) {
+        private Parts(TraceGroups traces, int[] entries) {
+            this.traces = traces;
             this.entries = entries;
+        }
+
+        /** The first span, as a batch of its own. */
+        SpanBatch first() {
+            return traces.alone(entries[0], entries[1]);
         }
 
         /** How many spans they are. */
@@ -68,8 +78,7 @@ final class SpanLogEncoder {
 
     private int entryCount;
     private long entryCost;
-    private int oversizedSpans;
-    private String oversizedExample;
+    private final List<Parts> oversized = new ArrayList<>();
 
     /**
      * @param maxRecordBytes no value is longer
@@ -131,14 +140,11 @@ final class SpanLogEncoder {
         flush();
     }
 
-    /** Spans that do not fit into any record, and are in none. */
-    int oversizedSpans() {
-        return oversizedSpans;
-    }
-
-    /** What the first such span ran into; null without one. */
-    String oversizedExample() {
-        return oversizedExample;
+    /** The spans that were too large for any record since the last call, each by itself. */
+    List<Parts> takeOversized() {
+        List<Parts> taken = List.copyOf(oversized);
+        oversized.clear();
+        return taken;
     }
 
     private void addInParts(int trace, int first, int end) {
@@ -148,7 +154,7 @@ final class SpanLogEncoder {
             if (cost <= maxBudget) {
                 add(trace, from, to, cost);
             } else {
-                leaveOut(trace, from);
+                oversized.add(new Parts(traces, new int[] {trace, from, to}));
             }
             from = to;
         }
@@ -167,18 +173,6 @@ final class SpanLogEncoder {
             }
         }
         return fits;
-    }
-
-    private void leaveOut(int trace, int span) {
-        if (oversizedSpans++ == 0) {
-            oversizedExample =
-                    "a span of trace "
-                            + traces.id(trace)
-                            + " has "
-                            + traces.encodedSize(trace, span, span + 1)
-                            + " bytes with its resource and scope, but a record of the span log holds at most "
-                            + maxRecordBytes;
-        }
     }
 
     private void add(int trace, int from, int to, long cost) {
@@ -222,7 +216,7 @@ final class SpanLogEncoder {
             value[at++] = SpanLogRecord.SKIP_METRICS_TAG;
             value[at] = 1;
         }
-        records.add(value, new Parts(Arrays.copyOf(entries, 3 * entryCount)));
+        records.add(value, new Parts(traces, Arrays.copyOf(entries, 3 * entryCount)));
         entryCount = 0;
         entryCost = 0;
     }

@@ -51,12 +51,12 @@ class SpanLogRecordProperties {
             read.addAll(SpanLogRecordTest.spans(decoded.spans()));
         }
         List<ResourceSpans> sent = SpanLogRecordTest.spans(request);
-        assertThat(read).hasSize(sent.size() - encoder.oversizedSpans());
-        if (encoder.oversizedSpans() == 0) {
-            assertThat(GoldenTraces.counted(read)).isEqualTo(GoldenTraces.counted(sent));
-        } else {
-            assertThat(encoder.oversizedExample()).contains("at most " + maxRecordBytes);
+        for (SpanLogEncoder.Parts oversized : encoder.takeOversized()) {
+            assertThat(oversized.first().wireBytes())
+                    .isGreaterThan(maxRecordBytes - SpanRecords.ENTRY_OVERHEAD);
+            read.addAll(SpanLogRecordTest.spans(oversized.first()));
         }
+        assertThat(GoldenTraces.counted(read)).isEqualTo(GoldenTraces.counted(sent));
     }
 
     @Property(tries = 300)

@@ -2,14 +2,23 @@ package io.tempo.core.ingest.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.MoreCollectors;
 import com.google.protobuf.ByteString;
 
+import io.opentelemetry.proto.common.v1.AnyValue;
+import io.opentelemetry.proto.common.v1.ArrayValue;
+import io.opentelemetry.proto.common.v1.KeyValue;
+import io.opentelemetry.proto.common.v1.KeyValueList;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
+import io.opentelemetry.proto.trace.v1.Span;
+import io.opentelemetry.proto.trace.v1.Status;
+import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
+import io.tempo.core.otlp.TruncationMarks;
 import io.tempo.core.testing.Seeds;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 
@@ -21,11 +30,15 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.record.TimestampType;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.IntStream;
 
 /** Topics and brokers whose size limit is below the sink's record size. */
 class TooLargeRecordsTest extends SpanSinkKit<SimulatedKafka> {
@@ -65,26 +78,144 @@ class TooLargeRecordsTest extends SpanSinkKit<SimulatedKafka> {
         return counts;
     }
 
-    @Test
-    void onlyASpanThatIsTooLargeByItselfIsRefused() throws Exception {
+    private static KeyValue attribute(String key, AnyValue.Builder value) {
+        return KeyValue.newBuilder().setKey(key).setValue(value).build();
+    }
+
+    private static KeyValue text(String key, int length) {
+        return attribute(key, AnyValue.newBuilder().setStringValue("v".repeat(length)));
+    }
+
+    private static AnyValue valueOf(Span span, String key) {
+        return span.getAttributesList().stream()
+                .filter(attribute -> attribute.getKey().equals(key))
+                .collect(MoreCollectors.onlyElement())
+                .getValue();
+    }
+
+    private static List<String> markOf(List<KeyValue> attributes) {
+        return attributes.stream()
+                .filter(attribute -> attribute.getKey().equals(TruncationMarks.ATTRIBUTES))
+                .collect(MoreCollectors.onlyElement())
+                .getValue()
+                .getArrayValue()
+                .getValuesList()
+                .stream()
+                .map(AnyValue::getStringValue)
+                .toList();
+    }
+
+    private List<ResourceSpans> stored(String topic) throws Exception {
+        List<ResourceSpans> stored = new ArrayList<>();
+        for (ConsumerRecord<byte[], byte[]> record : records(topic)) {
+            stored.addAll(SpanLogRecordTest.spans(SpanLogRecord.decode(record.value()).spans()));
+        }
+        return stored;
+    }
+
+    /** The first limit is known only from the broker's refusals; the second is configured. */
+    @ParameterizedTest
+    @CsvSource({"15983616, 500000", "1048576, 970000"})
+    void aSpanThatIsTooLargeByItselfHasItsLongestValuesCut(int configured, int leastKept)
+            throws Exception {
         topic("by-hand");
-        try (KafkaSpanSink sink = connected(config("by-hand", broker.address(), UNCOMPRESSED))) {
+        String keys = UNCOMPRESSED + "    producer_max_record_size_bytes: " + configured + "\n";
+        try (KafkaSpanSink sink = connected(config("by-hand", broker.address(), keys))) {
             ScopeSpans.Builder scope = ScopeSpans.newBuilder();
             for (int trace = 1; trace <= 20; trace++) {
                 scope.addSpans(span(trace, trace, 10));
             }
-            scope.addSpans(span(7, 21, 1_500_000));
-            PushResult result = sink.push(TENANT, batch(scope));
-            assertThat(result.refusals()).hasSize(1);
+            scope.addSpans(
+                    span(7, 21, 10).toBuilder()
+                            .addAttributes(text("prompt", 3_000_000))
+                            .addAttributes(text("statement", 30_000)));
+            assertThat(sink.push(TENANT, batch(scope))).isEqualTo(PushResult.ALL_STORED);
+        }
+
+        assertThat(spans("by-hand").values()).hasSize(21).containsOnly(1);
+        Span cut =
+                stored("by-hand").stream()
+                        .map(alone -> alone.getScopeSpans(0).getSpans(0))
+                        .filter(span -> span.getAttributesCount() > 0)
+                        .collect(MoreCollectors.onlyElement());
+        assertThat(valueOf(cut, "prompt").getStringValue().length())
+                .isBetween(leastKept, 1_048_576);
+        assertThat(cut.getAttributesList()).contains(text("statement", 30_000));
+        assertThat(markOf(cut.getAttributesList())).containsExactly("prompt");
+        assertThat(registry.get("tempo_distributor_attributes_truncated_total").counter().count())
+                .isOne();
+    }
+
+    @Test
+    void valuesOfEveryKindAreCut() throws Exception {
+        topic("kinds");
+        int length = 1_200_000;
+        ArrayValue.Builder list = ArrayValue.newBuilder();
+        IntStream.range(0, length / 4).forEach(i -> list.addValuesBuilder().setIntValue(i));
+        KeyValueList map = KeyValueList.newBuilder().addValues(text("inner", length)).build();
+        ByteString bytes = ByteString.copyFrom(new byte[length]);
+        Span span =
+                span(1, 1, length).toBuilder()
+                        .addAttributes(attribute("list", AnyValue.newBuilder().setArrayValue(list)))
+                        .addAttributes(attribute("map", AnyValue.newBuilder().setKvlistValue(map)))
+                        .addAttributes(
+                                attribute("bytes", AnyValue.newBuilder().setBytesValue(bytes)))
+                        .addEvents(Span.Event.newBuilder().addAttributes(text("body", length)))
+                        .setStatus(
+                                Status.newBuilder().setMessage("é".repeat(length)).setCodeValue(2))
+                        .build();
+        try (KafkaSpanSink sink = connected(config("kinds", broker.address(), UNCOMPRESSED))) {
+            assertThat(sink.push(TENANT, batch(ScopeSpans.newBuilder().addSpans(span))))
+                    .isEqualTo(PushResult.ALL_STORED);
+        }
+
+        Span cut = stored("kinds").getFirst().getScopeSpans(0).getSpans(0);
+        assertThat(markOf(cut.getAttributesList()))
+                .containsExactlyInAnyOrder("name", "list", "map", "bytes", "statusMessage");
+        assertThat(markOf(cut.getEvents(0).getAttributesList())).containsExactly("body");
+        assertThat(valueOf(cut, "list").getArrayValue().getValues(1_000).getIntValue())
+                .isEqualTo(1_000);
+        assertThat(valueOf(cut, "map").getKvlistValue().getValues(0).getKey()).isEqualTo("inner");
+        assertThat(cut.getStatus().getCodeValue()).isEqualTo(2);
+        assertThat(cut.getStatus().getMessage()).matches("é+");
+    }
+
+    @Test
+    void aLongResourceOfManyTracesIsCutToFitTheBuffer() throws Exception {
+        String keys = "    producer_max_buffered_bytes: 8000000\n";
+        ResourceSpans.Builder resource = ResourceSpans.newBuilder();
+        resource.getResourceBuilder().addAttributes(text("process.command_line", 1_000_000));
+        ScopeSpans.Builder scope = resource.addScopeSpansBuilder();
+        IntStream.rangeClosed(1, 20).forEach(trace -> scope.addSpans(span(trace, trace, 10)));
+        byte[] request = TracesData.newBuilder().addResourceSpans(resource).build().toByteArray();
+        try (KafkaSpanSink sink = connected(config("shared", broker.address(), keys))) {
+            assertThat(sink.push(TENANT, OtlpScanner.scan(request)))
+                    .isEqualTo(PushResult.ALL_STORED);
+        }
+
+        assertThat(stored("shared"))
+                .map(alone -> markOf(alone.getResource().getAttributesList()))
+                .hasSize(20)
+                .containsOnly(List.of("process.command_line"));
+    }
+
+    @Test
+    void onlyASpanWithoutLongValuesIsRefused() throws Exception {
+        topic("many");
+        Span.Builder many = span(1, 2, 10).toBuilder();
+        IntStream.range(0, 10_000).forEach(i -> many.addAttributes(text("key" + i, 120)));
+        try (KafkaSpanSink sink = connected(config("many", broker.address(), UNCOMPRESSED))) {
+            PushResult result =
+                    sink.push(
+                            TENANT,
+                            batch(ScopeSpans.newBuilder().addSpans(span(1, 1, 10)).addSpans(many)));
+
+            assertThat(result.refusedSpans()).isOne();
             assertThat(result.refusals().getFirst().message())
-                    .contains("topic by-hand rejects a record of 1,500,")
-                    .contains("max.message.bytes");
-            assertThat(result.refusedSpans()).isEqualTo(1);
+                    .contains("too large for topic many", "max.message.bytes");
             assertThat(sink.unreadyReason()).isNull();
         }
-        Map<Long, Integer> stored = spans("by-hand");
-        assertThat(stored).hasSize(20).doesNotContainKey(21L);
-        assertThat(stored.values()).containsOnly(1);
+        assertThat(spans("many")).isEqualTo(Map.of(1L, 1));
     }
 
     @Test
@@ -113,21 +244,16 @@ class TooLargeRecordsTest extends SpanSinkKit<SimulatedKafka> {
                 int most = 1_000 << random.nextInt(8);
                 broker.maxMessageBytes("changing", most);
                 ScopeSpans.Builder scope = ScopeSpans.newBuilder();
-                int refused = 0;
                 for (int i = 1 + random.nextInt(60); i > 0; i--) {
                     // Leaves room for the overhead of a record.
                     boolean tooLarge = random.nextInt(50) == 0;
                     int bytes = tooLarge ? most + 1 : random.nextInt(most / 2);
                     scope.addSpans(span(random.nextInt(1, 9), ++id, bytes));
-                    if (tooLarge) {
-                        refused++;
-                    } else {
-                        expected.put(id, 1);
-                    }
+                    expected.put(id, 1);
                 }
                 assertThat(sink.push(TENANT, batch(scope)).refusedSpans())
                         .as("push %d with -Dseed=%d", push, seed)
-                        .isEqualTo(refused);
+                        .isZero();
             }
         }
         assertThat(spans("changing")).as("-Dseed=%d", seed).isEqualTo(expected);

@@ -101,7 +101,7 @@ class KafkaSpanSinkTest extends SpanSinkKit<SimulatedKafka> {
     }
 
     @Test
-    void aTraceLargerThanARecordIsSplitAndASpanLargerThanOneIsRefused() throws Exception {
+    void aTraceLargerThanARecordIsSplitAndASpanLargerThanOneIsCut() throws Exception {
         try (KafkaSpanSink sink =
                 connected(
                         config(
@@ -114,33 +114,31 @@ class KafkaSpanSinkTest extends SpanSinkKit<SimulatedKafka> {
             }
             scope.addSpans(span(7, 31, 1_100_000));
             PushResult result = sink.push(TENANT, OtlpScanner.scan(request(scope).toByteArray()));
-            assertThat(result.refusals()).hasSize(1);
-            assertThat(result.refusals().getFirst().spans()).isEqualTo(1);
-            assertThat(result.refusals().getFirst().message()).contains("at most 1048576");
+            assertThat(result).isEqualTo(PushResult.ALL_STORED);
         }
         List<ConsumerRecord<byte[], byte[]>> records = records("split");
-        assertThat(records).hasSize(3);
+        assertThat(records).hasSize(4);
         int spans = 0;
         for (ConsumerRecord<byte[], byte[]> record : records) {
             assertThat(record.value().length).isLessThanOrEqualTo(1048576);
             spans += SpanLogRecord.decode(record.value()).spans().spanCount();
         }
-        assertThat(spans).isEqualTo(30);
+        assertThat(spans).isEqualTo(31);
     }
 
     @Test
-    void aBatchBeyondTheBufferIsRefusedWithoutATry() throws Exception {
+    void aBatchBeyondTheBufferWithoutLongValuesIsRefusedWithoutATry() throws Exception {
         try (KafkaSpanSink sink =
                 connected(
                         config(
                                 "buffer",
                                 broker.address(),
-                                "    producer_max_buffered_bytes: 1000\n"))) {
+                                "    producer_max_buffered_bytes: 100\n"))) {
             PushResult result =
                     sink.push(
                             TENANT,
                             OtlpScanner.scan(
-                                    request(ScopeSpans.newBuilder().addSpans(span(1, 1, 2000)))
+                                    request(ScopeSpans.newBuilder().addSpans(span(1, 1, 200)))
                                             .toByteArray()));
             assertThat(result.refusedSpans()).isEqualTo(1);
         }
