@@ -150,9 +150,9 @@ final class Security implements AutoCloseable {
                 enabled.isPresent()
                         ? "redaction is turned off (redaction_enabled: false)"
                         : "without tokens, a redaction is accepted only from the server's own"
-                              + " machine, at localhost and without a proxy. Set auth.tokens_file"
-                              + " and send a token with the role admin, or set redaction_enabled:"
-                              + " true to let everyone who reaches the server delete traces";
+                                + " machine, at localhost and without a proxy. Set auth.tokens_file"
+                                + " and send a token with the role admin, or set redaction_enabled:"
+                                + " true to let everyone who reaches the server delete traces";
         DecoratingHttpServiceFunction guard =
                 (next, ctx, request) ->
                         enabled.isEmpty() && LocalUse.isLocalRequest(ctx)

@@ -58,6 +58,7 @@ enum Event {
     FAIL_TO_DELETE_ONE_BLOCK(1, model -> model.store.failToDeleteOneBlock()),
     LOSE_A_META(1, model -> model.store.loseAMeta()),
     LOSE_A_MERGED_BLOCK(1, model -> model.store.loseAMergedBlock()),
+    STORE_FOREIGN_OBJECTS(2, model -> model.foreign.store()),
     UNMOUNT_STORE(4, model -> model.store.unmount(), FOLDER),
     TAKE_SNAPSHOT_OF_DISK(2, model -> model.faults.takeSnapshotOfDisk(), MONOLITHIC, FOLDER),
     RESTORE_SNAPSHOT_OF_DISK(2, model -> model.faults.restoreSnapshotOfDisk(), MONOLITHIC, FOLDER),

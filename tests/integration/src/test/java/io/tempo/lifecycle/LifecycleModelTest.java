@@ -110,7 +110,7 @@ class LifecycleModelTest {
                 COUNTED_ERRORS,
                 RESTORED_BLOCKS);
         check("MONOLITHIC,1,PUSH_EVEN_TRAFFIC:1", SAMPLED_CHARTS);
-        check("MONOLITHIC,3,PASS_SIX_WEEKS");
+        check("MONOLITHIC,3,PUSH:1,STORE_FOREIGN_OBJECTS:1,PASS_SIX_WEEKS");
         check("MONOLITHIC,2,UPGRADE_WITH_CHANGED_RULE,PASS_DAYS:1,QUERY:1", DROPPED_TRACES);
         check(
                 "FOLDER,3,TAKE_SNAPSHOT_OF_DISK,REDACT_BY_ID,UNMOUNT_STORE:3,RESTORE_SNAPSHOT_OF_DISK,"
@@ -193,6 +193,25 @@ class LifecycleModelTest {
         check(
                 "MONOLITHIC,1,PRODUCE_BACKLOG,RUN_MINUTES:1,RESTART,CHECK_AT_REST",
                 RESTART_WITH_BACKLOG);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"FOLDER", "BUCKET_LOG", "MICROSERVICES"})
+    @FullSuite
+    void foreignObjectsSurviveAndKeepNoBlock(String mode) throws IOException {
+        check(
+                mode
+                        + ",2,PUSH_BURST:1,STORE_FOREIGN_OBJECTS:1,REDACT_USER:1,AWAIT_REDACTIONS:1,"
+                        + "CHECK_AT_REST:1,STORE_FOREIGN_OBJECTS:2,PASS_UNTIL_ALL_HAS_EXPIRED:1",
+                FINISHED_REDACTIONS);
+    }
+
+    @Test
+    void replicaThatHasLeftKeepsNoRedactedSpans() throws IOException {
+        check(
+                "REPLICAS,3,ADD_OR_REMOVE_REPLICA:1,PUSH_BURST:1,ADD_OR_REMOVE_REPLICA:2,REDACT_USER:1,"
+                    + "AWAIT_REDACTIONS:1,ADD_OR_REMOVE_REPLICA:3,CHECK_AT_REST",
+                FINISHED_REDACTIONS);
     }
 
     @Test

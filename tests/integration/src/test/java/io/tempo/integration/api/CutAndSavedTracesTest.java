@@ -28,7 +28,7 @@ class CutAndSavedTracesTest {
 
     private static final String LIMITS =
             "overrides: {defaults: {global: {max_bytes_per_trace: 20000}, ingestion:"
-                + " {max_attribute_bytes: 2048}}}";
+                    + " {max_attribute_bytes: 2048}}}";
 
     @TempDir private static Path folder;
 

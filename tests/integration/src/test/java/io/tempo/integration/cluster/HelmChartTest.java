@@ -241,7 +241,7 @@ class HelmChartTest {
                         "multitenancy_enabled: true",
                         "auth: {tokens_file: t}",
                         "multitenancy_enabled: true, auth: {tokens_file: t, protect_metrics:"
-                            + " false}")) {
+                                + " false}")) {
             render(values.formatted("", config));
             assertThat(objects).containsKey("PodMonitor/t");
         }
