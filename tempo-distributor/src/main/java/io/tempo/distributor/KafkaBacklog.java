@@ -13,7 +13,7 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.LinkedHashMap;
-import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
@@ -144,30 +144,40 @@ final class KafkaBacklog {
     /** Stores as much as the distributor accepts now. */
     void store() {
         long deadline = nanoClock.getAsLong() + STORE_TIME.toNanos();
-        for (TenantId tenant : List.copyOf(queues.keySet())) {
-            Queue queue = queues.get(tenant);
-            queues.putLast(tenant, queue);
-            boolean more = true;
-            while (more) {
-                more = storeFirst(tenant, queue) && !queue.entries.isEmpty();
-                if (queue.entries.isEmpty()) {
-                    queues.remove(tenant);
-                }
-                if (nanoClock.getAsLong() - deadline > 0) {
-                    return;
-                }
+        Deque<TenantId> turns = new ArrayDeque<>(queues.keySet());
+        while (!turns.isEmpty() && nanoClock.getAsLong() - deadline <= 0) {
+            // Each tenant has a log of its own, so their fsyncs must overlap.
+            Map<TenantId, SequencedMap<Entry, CompletableFuture<Boolean>>> round =
+                    new LinkedHashMap<>();
+            int records = 0;
+            while (!turns.isEmpty() && records < CONCURRENT_RECORDS) {
+                TenantId tenant = turns.removeFirst();
+                Queue queue = queues.get(tenant);
+                queues.putLast(tenant, queue);
+                round.put(tenant, begin(tenant, queue));
+                records += round.get(tenant).size();
             }
+            round.forEach(
+                    (tenant, attempts) -> {
+                        Queue queue = queues.get(tenant);
+                        boolean allStored = finish(queue, attempts);
+                        if (queue.entries.isEmpty()) {
+                            queues.remove(tenant);
+                        } else if (allStored) {
+                            turns.addLast(tenant);
+                        }
+                    });
         }
     }
 
-    /** Stores the first records; false if some have to wait. */
-    private boolean storeFirst(TenantId tenant, Queue queue) {
+    /** Begins to store the first records, unless they have to wait. */
+    private SequencedMap<Entry, CompletableFuture<Boolean>> begin(TenantId tenant, Queue queue) {
+        SequencedMap<Entry, CompletableFuture<Boolean>> attempts = new LinkedHashMap<>();
         if (nanoClock.getAsLong() - queue.dueNanos < 0) {
-            return false;
+            return attempts;
         }
         // After a refusal, one record finds out whether the limit has cleared.
         long room = queue.failures > 0 ? 0 : Math.min(CONCURRENT_BYTES, inlet.allowance(tenant));
-        SequencedMap<Entry, CompletableFuture<Boolean>> attempts = new LinkedHashMap<>();
         for (Entry entry : queue.entries) {
             room -= entry.request.length();
             if (!attempts.isEmpty() && (room < 0 || attempts.size() == CONCURRENT_RECORDS)) {
@@ -179,8 +189,14 @@ final class KafkaBacklog {
             attempts.put(
                     entry, CompletableFuture.supplyAsync(() -> attempt(tenant, entry), workers));
         }
+        return attempts;
+    }
+
+    /** Waits for a tenant's attempts; false if some of its records have to wait. */
+    private boolean finish(Queue queue, SequencedMap<Entry, CompletableFuture<Boolean>> attempts) {
         if (attempts.isEmpty()) {
-            return false; // it waits for an earlier record of its stream, which has another tenant
+            return false; // it waits after a refusal, or for a record of another tenant in its
+            // stream
         }
         CompletableFuture.allOf(attempts.values().toArray(CompletableFuture<?>[]::new)).join();
         attempts.keySet().forEach(_ -> count(queue, -queue.entries.removeFirst().heapBytes()));

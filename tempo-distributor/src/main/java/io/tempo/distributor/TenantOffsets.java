@@ -146,11 +146,13 @@ final class TenantOffsets {
         /**
          * Begins an attempt to store the record, unless the commit might be unable to describe its
          * outcome. The first record of a stream may always be stored. Attempts that run together
-         * begin in the order of their records, and all before the first one {@linkplain #finish
-         * finishes}.
+         * all begin before the first one {@linkplain #finish finishes}.
          */
         boolean reserve() {
             if (offset != stream.first()) {
+                if (stream.reserved.filter(last -> last > offset).isPresent()) {
+                    return false; // another tenant of the stream has begun a later record
+                }
                 int bytes = TenantCommit.storedBytes(stream.first(), stream.reserved, offset);
                 if (overtakingBytes + bytes > maxBytes / OVERTAKING_DIVISOR
                         || bytesOf(streams.size(), next) + bytes > maxBytes) {
