@@ -210,15 +210,19 @@ final class BuilderSession implements AutoCloseable {
             if (due.isEmpty()) {
                 return;
             }
-            write(read(due));
+            try (Spool spool = new Spool()) {
+                write(read(due, spool));
+            } catch (IOException e) {
+                LOG.warn("cannot close the temporary file of a section: {}", FileFailure.describe(e));
+            }
         }
     }
 
-    private List<Ended> read(List<OwnedPartition> due) throws InterruptedException {
+    private List<Ended> read(List<OwnedPartition> due, Spool spool) throws InterruptedException {
         List<Ended> sections = new ArrayList<>();
         for (OwnedPartition p : due) {
             if (p.log().isOwned()) {
-                attempt(p, () -> section(p)).ifPresent(sections::add);
+                attempt(p, () -> section(p, spool, /* spools= */ false)).ifPresent(sections::add);
             }
             long bytes = sections.stream().mapToLong(Ended::bytes).sum();
             // The size of the next section is known only when it has been read.
@@ -309,8 +313,13 @@ final class BuilderSession implements AutoCloseable {
 
     // ---- sections ----
 
-    /** Reads the next section of a partition; empty unless it has ended and is still ours. */
-    private Optional<Ended> section(OwnedPartition p) throws IOException, InterruptedException {
+    /**
+     * Reads the next section of a partition; empty unless it has ended and is still ours.
+     *
+     * @param spools whether the spans go into the spool; otherwise only if they do not fit in memory
+     */
+    private Optional<Ended> section(OwnedPartition p, Spool spool, boolean spools)
+            throws IOException, InterruptedException {
         long began = System.nanoTime();
         if (partitions.skipCommitted(p)) {
             return Optional.empty();
@@ -318,7 +327,7 @@ final class BuilderSession implements AutoCloseable {
         completeCommit(p);
         partitions.releaseAllBut(p);
         reader.read(p.log(), p.position());
-        SectionSpans spans = new SectionSpans(policies, metrics, decoder);
+        SectionSpans spans = new SectionSpans(policies, metrics, decoder, Optional.of(spool).filter(_ -> spools));
         SectionCutter cutter = null;
         boolean ticked = false;
         long lastMillis = 0;
@@ -365,6 +374,11 @@ final class BuilderSession implements AutoCloseable {
             lastMillis = record.timestamp();
             lastEpoch = record.leaderEpoch();
             spans.add(record);
+            // Long distinct values, such as prompts, take several times their size as columns.
+            if (spans.textBytes() > SECTIONS_BYTES) {
+                spans.take();
+                return section(p, spool, /* spools= */ true);
+            }
         }
     }
 

@@ -8,6 +8,7 @@ import io.tempo.core.otlp.SpanRejection;
 
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,22 +16,26 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** The spans of a section so far, as columns by tenant; records are not kept. Not thread-safe. */
+/** The spans of a section so far, by tenant, as columns or in a spool. Not thread-safe. */
 final class SectionSpans {
 
     private final Function<TenantId, BlockPolicy> policies;
     private final BlockBuilderMetrics metrics;
     private final SpanLogDecoder decoder;
+    private final Optional<Spool> spool;
     private final Map<TenantId, TenantSpans> byTenant = new HashMap<>();
     private TenantSpans last;
     private int spans;
+    private long textBytes;
     private RepeatedRecords repeats = new RepeatedRecords();
     private boolean anyRepeat;
 
     SectionSpans(
             Function<TenantId, BlockPolicy> policies,
             BlockBuilderMetrics metrics,
-            SpanLogDecoder decoder) {
+            SpanLogDecoder decoder,
+            Optional<Spool> spool) {
+        this.spool = spool;
         this.policies = policies;
         this.metrics = metrics;
         this.decoder = decoder;
@@ -46,7 +51,7 @@ final class SectionSpans {
         return repeats;
     }
 
-    void add(ConsumerRecord<byte[], byte[]> record) {
+    void add(ConsumerRecord<byte[], byte[]> record) throws IOException {
         boolean isRepeat = !repeats.add(record);
         Optional<SpanLogDecoder.Decoded> decoded = decoder.decode(record);
         if (decoded.isEmpty()) {
@@ -64,13 +69,20 @@ final class SectionSpans {
             metrics.discarded(tenant.tenant(), rejection.reason().label(), rejection.spans());
         }
         int before = tenant.spanCount();
+        long textBefore = tenant.textBytes();
         tenant.add(batch, record.timestamp());
         spans += tenant.spanCount() - before;
+        textBytes += tenant.textBytes() - textBefore;
+    }
+
+    /** By how many heap bytes the distinct texts have grown; 0 with a spool. */
+    long textBytes() {
+        return textBytes;
     }
 
     private TenantSpans tenant(TenantId tenant) {
         if (last == null || !last.tenant().equals(tenant)) {
-            last = byTenant.computeIfAbsent(tenant, id -> new TenantSpans(id, policies.apply(id)));
+            last = byTenant.computeIfAbsent(tenant, id -> new TenantSpans(id, policies.apply(id), spool));
         }
         return last;
     }

@@ -108,11 +108,15 @@ final class SectionWriter {
             return false;
         }
         store.objects().put(flag(tenant, id), Long.toString(end).getBytes(StandardCharsets.UTF_8));
-        SpanColumns columns = spans.columns();
-        TraceLayout layout = TraceLayout.of(columns);
+        SpanColumns columns = spans.columns(0);
+        long duplicateSpans;
         BlockMeta meta;
         try (BlockWriter block = store.create(spec(id, spans, columns))) {
-            block.add(new SortedTraces(columns, layout));
+            duplicateSpans = add(block, columns);
+            for (int range = 1; range < spans.ranges(); range++) {
+                block.endRowGroup();
+                duplicateSpans += add(block, spans.columns(range));
+            }
             meta = block.finish();
             new IndexStore(store, 0).indexNewBlock(meta, INDEX_BYTES);
             // Whoever was slow may find that others were here, and that even compaction was.
@@ -123,7 +127,7 @@ final class SectionWriter {
             block.publish();
         }
         metrics.flushed(tenant, meta.size());
-        metrics.dedupedSpans.increment(layout.duplicateSpans);
+        metrics.dedupedSpans.increment(duplicateSpans);
         if (spans.tooLarge() > 0) {
             metrics.discarded(tenant, "trace_too_large", spans.tooLarge());
             log.warn(
@@ -136,6 +140,13 @@ final class SectionWriter {
                     spans.tooLargeExample());
         }
         return true;
+    }
+
+    /** Returns how many spans were left out as duplicates. */
+    private static long add(BlockWriter block, SpanColumns columns) throws IOException {
+        TraceLayout layout = TraceLayout.of(columns);
+        block.add(new SortedTraces(columns, layout));
+        return layout.duplicateSpans;
     }
 
     private BlockSpec spec(UUID id, TenantSpans spans, SpanColumns columns) {

@@ -7,6 +7,9 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpColumnAppender;
 import io.tempo.core.otlp.SpanBatch;
 
+import java.io.IOException;
+import java.util.Optional;
+
 /**
  * The spans of one tenant in a section. Which of them are left out because their trace is too large
  * follows from the records alone: all bytes of a trace count, also those left out, and with the
@@ -21,6 +24,9 @@ final class TenantSpans {
     private final SpanColumnsBuilder builder = new SpanColumnsBuilder();
     private final OtlpColumnAppender appender;
 
+    /** If present, it has the spans instead of the builder. */
+    private final Optional<SpooledSpans> spooled;
+
     private final LiveTraces traces = new LiveTraces();
     private boolean hasRepeats;
     private long tooLarge;
@@ -28,7 +34,8 @@ final class TenantSpans {
     private long firstMillis = Long.MAX_VALUE;
     private long lastMillis = Long.MIN_VALUE;
 
-    TenantSpans(TenantId tenant, BlockPolicy policy) {
+    TenantSpans(TenantId tenant, BlockPolicy policy, Optional<Spool> spool) {
+        this.spooled = spool.map(SpooledSpans::new);
         this.tenant = tenant;
         this.policy = policy;
         this.appender = new OtlpColumnAppender(builder, policy.maxAttributeBytes());
@@ -43,14 +50,14 @@ final class TenantSpans {
     }
 
     /** Adds the spans of a record. */
-    void add(SpanBatch batch, long timestampMillis) {
+    void add(SpanBatch batch, long timestampMillis) throws IOException {
         if (batch.spanCount() == 0) {
             return;
         }
         firstMillis = Math.min(firstMillis, timestampMillis);
         lastMillis = Math.max(lastMillis, timestampMillis);
         if (policy.maxBytesPerTrace() <= 0) {
-            appender.appendAll(batch);
+            addAllBut(batch, new int[0], 0);
             return;
         }
         LiveTraces.Admission admission =
@@ -59,7 +66,15 @@ final class TenantSpans {
             tooLargeExample = batch.traceId(admission.tooLargeExample).toString();
         }
         tooLarge += admission.refused;
-        appender.appendAllBut(admission.marked(batch), admission.refusedSpans, admission.refused);
+        addAllBut(admission.marked(batch), admission.refusedSpans, admission.refused);
+    }
+
+    private void addAllBut(SpanBatch batch, int[] leftOut, int leftOutCount) throws IOException {
+        if (spooled.isPresent()) {
+            spooled.get().addAllBut(batch, leftOut, leftOutCount);
+        } else {
+            appender.appendAllBut(batch, leftOut, leftOutCount);
+        }
     }
 
     /** Notes a record that was skipped as a repeat. */
@@ -71,18 +86,28 @@ final class TenantSpans {
         return hasRepeats;
     }
 
-    /** All that was added. */
-    SpanColumns columns() {
-        return builder.columns();
+    /** The number of ranges of trace IDs that are in memory one after the other. */
+    int ranges() {
+        return spooled.map(SpooledSpans::ranges).orElse(1);
+    }
+
+    /** The spans of a range, counted from 0 in the order of their IDs. */
+    SpanColumns columns(int range) throws IOException {
+        return spooled.isPresent() ? spooled.get().read(range, policy.maxAttributeBytes()) : builder.columns();
     }
 
     int spanCount() {
-        return builder.spanCount();
+        return spooled.isPresent() ? spooled.get().spanCount() : builder.spanCount();
     }
 
-    /** Heap bytes of the columns. */
+    /** Heap bytes of the columns of a range. */
     long memoryBytes() {
-        return builder.memoryBytes();
+        return spooled.map(SpooledSpans::memoryBytes).orElseGet(builder::memoryBytes);
+    }
+
+    /** Heap bytes of the distinct texts that are in memory now. */
+    long textBytes() {
+        return builder.textBytes();
     }
 
     /** Spans that were left out since their traces are too large. */

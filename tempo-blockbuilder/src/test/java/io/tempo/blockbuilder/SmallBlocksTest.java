@@ -9,6 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 
 final class SmallBlocksTest {
@@ -26,7 +27,10 @@ final class SmallBlocksTest {
         BlockPolicy policy = new BlockPolicy(0, 0, List.of(), shardSize);
         List<TenantSpans> tenants =
                 IntStream.range(0, 100)
-                        .mapToObj(i -> new TenantSpans(new TenantId("t" + i), policy))
+                        .mapToObj(
+                                i ->
+                                        new TenantSpans(
+                                                new TenantId("t" + i), policy, Optional.empty()))
                         .toList();
 
         assertThat(SmallBlocks.avoidablePerHour(tenants, Duration.ofMinutes(1), partitions))

@@ -48,6 +48,9 @@ record KafkaLiveStoreSettings(
 
     private static final int FETCH_BYTES = 50 << 20;
 
+    /** A poll decompresses its records before any limit sees them, and each can have megabytes. */
+    private static final int RECORDS_PER_POLL = 16;
+
     /**
      * A broker collects records until it has this many bytes, or for {@link #FETCH_WAIT_MILLIS}.
      * Otherwise each batch of each distributor costs a fetch, which is dearer than its records.
@@ -115,7 +118,7 @@ record KafkaLiveStoreSettings(
         map.put(
                 ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG,
                 Math.clamp(FETCHED_BYTES / partitions, LEAST_FETCHED_OF_ONE, MOST_FETCHED_OF_ONE));
-        map.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, 100);
+        map.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, RECORDS_PER_POLL);
         map.put(ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, READER_ANSWER_MILLIS);
         return map;
     }

@@ -471,6 +471,11 @@ public final class SpanColumnsBuilder {
                 strings.offset(strings.size()));
     }
 
+    /** The part of {@link #memoryBytes} that distinct texts take. It grows by doubling one array. */
+    public long textBytes() {
+        return dictionary.memoryBytes();
+    }
+
     /** Heap bytes held, about. */
     public long memoryBytes() {
         return FIXED_BYTES
