@@ -202,6 +202,7 @@ groups:
         expr: >-
           sum by (job) (rate(tempo_metrics_generator_spans_without_memory_total[5m])) > 0
           or sum by (job) (rate(tempo_distributor_metrics_generator_pushes_failures_total[5m])) > 0
+          or sum by (job) (rate(tempo_metrics_generator_processor_service_graphs_dropped_spans[5m])) > 0
         for: 15m
         labels: {severity: warning}
         annotations:

@@ -147,8 +147,11 @@ final class GeneratorStatus {
                 status,
                 edges.dropped(),
                 what,
-                "they were evicted: at most %,d may wait for their other half (processor.service_graphs.max_items)"
-                        .formatted(edges.mostWaiting()));
+                config.maxItems() > 0
+                        ? "they or their other half were evicted: at most %,d may wait (processor.service_graphs.max_items)"
+                                .formatted(edges.mostWaiting())
+                        : "they or their other half were evicted: the memory for waiting spans was"
+                                + " full; raise the heap (-Xmx)");
         leftOut(status, edges.nameless(), what, "their resource has no service.name");
         leftOut(
                 status,

@@ -110,14 +110,24 @@ final class TenantGenerator {
         if (processors != null) {
             registry.now(nowMillis);
             long before = processors.outsideSlack();
+            long evicted = processors.evicted();
             processors.add(batch, settings.slack());
+            if (processors.evicted() > evicted) {
+                warnings.warn(
+                        List.of("evicted", tenant),
+                        "The service graph of tenant {} misses calls, because too many spans wait"
+                                + " for their other half. Raise the heap (-Xmx), or"
+                                + " metrics_generator.processor.service_graphs.max_items if it is"
+                                + " set; /status/generator has the count",
+                        tenant);
+            }
             if (processors.outsideSlack() > before) {
                 warnings.warn(
                         tenant,
                         "The metrics-generator does not count spans of tenant {} that ended more"
-                                + " than {} s before or after they arrived. Behind a tail sampler,"
-                                + " set metrics_generator.metrics_ingestion_time_range_slack above"
-                                + " its decision_wait. Otherwise check the senders' clocks",
+                                + " than {} s before or after they arrived. Check the senders'"
+                                + " clocks, or raise"
+                                + " metrics_generator.metrics_ingestion_time_range_slack",
                         tenant,
                         settings.slack().toSeconds());
             }

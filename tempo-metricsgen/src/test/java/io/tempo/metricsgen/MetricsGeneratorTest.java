@@ -420,6 +420,18 @@ class MetricsGeneratorTest {
         assertThat(buckets).isEqualTo(Map.of("0.5", 0.0, "2", 1.0, "+Inf", 1.0));
     }
 
+    @Test
+    void spansUpToTenMinutesLateAreCounted() throws IOException {
+        start("", "overrides: {shop: {metrics_generator: {processors: [span-metrics-count]}}}");
+        for (int seconds : new int[] {2, 35, 300, 600, 601}) {
+            SentSpans late = new SentSpans().at(clock.millis() - 1000L * seconds).service("shop");
+            generator.add(SHOP, late.span(SPAN_KIND_SERVER, 1, 0, "GET /", 1).batch());
+        }
+        tickAfter(15);
+
+        assertThat(sinks.get(SHOP).values(CALLS).values()).containsExactly(4.0);
+    }
+
     private JsonNode page() {
         return generator.page().content().get();
     }

@@ -46,6 +46,11 @@ public final class SelfCheck {
                     "tempo_block_builder_records_dropped_total",
                             "tempo_distributor_records_dropped_total",
                     "tempo_live_store_wal_damages_total", "tempo_peers_log_lost_objects_total");
+    private static final List<String> UNCOUNTED =
+            List.of(
+                    "tempo_metrics_generator_processor_service_graphs_dropped_spans",
+                    "tempo_metrics_generator_spans_without_memory_total",
+                    "tempo_distributor_metrics_generator_pushes_failures_total");
 
     /**
      * What is read beside the metrics.
@@ -113,6 +118,7 @@ public final class SelfCheck {
                         ServiceTotals.NONE));
         lastWithoutKafka = window.getFirst();
         LOSSES.forEach(name -> losses.put(name, new LastIncrease()));
+        UNCOUNTED.forEach(name -> losses.put(name, new LastIncrease()));
     }
 
     /**
@@ -292,7 +298,9 @@ public final class SelfCheck {
                                     .orElse(LOSS_SHOWN)
                                     .compareTo(LOSS_SHOWN)
                             < 0) {
-                        found.put(Kind.LOST_SPANS, name + " is " + Math.round(loss.value));
+                        found.put(
+                                LOSSES.contains(name) ? Kind.LOST_SPANS : Kind.INCOMPLETE_METRICS,
+                                name + " is " + Math.round(loss.value));
                     }
                 });
     }

@@ -46,6 +46,12 @@ record SymptomRule(Kind kind, long seconds, String cause, String effect, String 
                             "Traces are incomplete, unless their senders can retry.",
                             "Raise the limit, or correct the sender."),
                     new SymptomRule(
+                            Kind.INCOMPLETE_METRICS,
+                            0,
+                            "Spans were left out of the metrics from traces by %s",
+                            "Generated metrics and the service graph count too few calls.",
+                            "See /status/generator of that instance, and add memory or CPU."),
+                    new SymptomRule(
                             Kind.LAG,
                             60,
                             "Reading from Kafka lags on %s",

@@ -418,6 +418,8 @@ class ClusterRulesTest {
         "live-store, tempo_disk_used_ratio, 0.85, 905, disk",
         "backend-scheduler, tempodb_retention_held_blocks, 0, 5, pending_deletion",
         "block-builder, tempo_block_builder_records_dropped_total, 0, 5, lost_spans",
+        "live-store, tempo_metrics_generator_processor_service_graphs_dropped_spans, 0, 5,"
+                + " incomplete_metrics",
         "live-store, tempo_discarded_spans_total, 0, 20, refused_spans"
     })
     void aMetricIsAProblemOnlyAboveItsThreshold(

@@ -10,7 +10,7 @@ import java.util.Arrays;
  * client span, which is the server span's parent id.
  *
  * <p>Its arrays grow with the number of entries, up to a limit and as far as the memory budget
- * allows.
+ * allows. They have one spare place, so that an entry is added before it is decided which to evict.
  */
 final class EdgeStore {
 
@@ -18,7 +18,7 @@ final class EdgeStore {
     private static final int INITIAL = 8;
 
     /** Heap bytes of an entry in all arrays, without its dimensions. */
-    private static final int ENTRY_BYTES = 94;
+    private static final int ENTRY_BYTES = 102;
 
     /** The kind of an entry. */
     enum Half {
@@ -32,6 +32,8 @@ final class EdgeStore {
 
     private final Registry registry;
     private final int entryBytes;
+    private final int dimensionCount;
+    private final int maxItems;
     private final int most;
     private int size;
 
@@ -45,6 +47,9 @@ final class EdgeStore {
     private int newest = NONE;
     private int free = NONE;
     private int used;
+
+    /** Fingerprints of evicted keys by their hash; 0 is free. Null until there is an eviction. */
+    private char[] evicted;
 
     long[] traceIdHigh = new long[INITIAL];
     long[] traceIdLow = new long[INITIAL];
@@ -76,13 +81,16 @@ final class EdgeStore {
 
     /**
      * @param registry accounts for the memory
-     * @param most the limit on entries
+     * @param maxItems the limit on entries; 0 for as many as fit into half of the free memory
      * @param dimensionCount values that an entry has in {@link #dimensions}
      */
-    EdgeStore(Registry registry, int most, int dimensionCount) {
+    EdgeStore(Registry registry, int maxItems, int dimensionCount) {
         this.registry = registry;
         this.entryBytes = ENTRY_BYTES + (dimensionCount == 0 ? 0 : 16 + 4 * dimensionCount);
-        this.most = most;
+        this.dimensionCount = dimensionCount;
+        this.maxItems = maxItems;
+        long limit = maxItems > 0 ? maxItems : registry.memoryLimit() / 2 / entryBytes;
+        this.most = Math.clamp(limit, 1, 1 << 28);
         Arrays.fill(heads, NONE);
     }
 
@@ -114,12 +122,70 @@ final class EdgeStore {
         return NONE;
     }
 
-    /** Whether another entry fits, within the limit and the memory budget; grows if needed. */
-    boolean makeRoom() {
-        if (size < most && size == next.length && registry.tryReserve((long) size * entryBytes)) {
+    /** Whether an entry has to be removed before the next is added; grows if it can. */
+    boolean isOverfull() {
+        if (size == next.length && size <= most) {
             grow();
         }
-        return size < Math.min(most, next.length);
+        return size > most || size == next.length;
+    }
+
+    /** Removes an entry early, and remembers its key for {@link #takeEvicted}. */
+    void evict(int entry) {
+        if (evicted == null) {
+            evicted = new char[2 * heads.length];
+        }
+        evicted[evictedSlot(entry)] = fingerprint(entry);
+        remove(entry);
+    }
+
+    /**
+     * Whether an earlier entry with the same key was evicted, which is then forgotten. A later
+     * eviction may have overwritten it, and one key in 65,536 is taken for another.
+     */
+    boolean takeEvicted(int entry) {
+        if (evicted == null || evicted[evictedSlot(entry)] != fingerprint(entry)) {
+            return false;
+        }
+        evicted[evictedSlot(entry)] = 0;
+        return true;
+    }
+
+    void forgetEvicted() {
+        evicted = null;
+    }
+
+    private int evictedSlot(int entry) {
+        return hash(traceIdLow[entry], spanId[entry]) & evicted.length - 1;
+    }
+
+    private char fingerprint(int entry) {
+        return (char) Math.max(1, hash(~spanId[entry], traceIdLow[entry]) >>> 16);
+    }
+
+    /** This store, or a smaller one in its place if most of its memory is unused. */
+    EdgeStore shrunk() {
+        if (size >= next.length / 8 || next.length <= 8 * INITIAL || evicted != null) {
+            return this;
+        }
+        EdgeStore small = new EdgeStore(registry, maxItems, dimensionCount);
+        int capacity = Math.max(INITIAL, 2 * size);
+        small.resize(capacity);
+        registry.release((long) (next.length - capacity) * entryBytes);
+        for (int e = oldest; e != NONE; e = newer[e]) {
+            int copy = small.add(traceIdHigh[e], traceIdLow[e], spanId[e]);
+            small.half[copy] = half[e];
+            small.expiresMillis[copy] = expiresMillis[e];
+            small.service[copy] = service[e];
+            small.peer[copy] = peer[e];
+            small.failed[copy] = failed[e];
+            small.messaging[copy] = messaging[e];
+            small.seconds[copy] = seconds[e];
+            small.multiplier[copy] = multiplier[e];
+            small.handoverNanos[copy] = handoverNanos[e];
+            small.dimensions[copy] = dimensions[e];
+        }
+        return small;
     }
 
     /** Releases the memory; the store is not used afterwards. */
@@ -127,11 +193,8 @@ final class EdgeStore {
         registry.release((long) (next.length - INITIAL) * entryBytes);
     }
 
-    /** Adds an entry, whose other fields are to be set; -1 if there are too many. */
+    /** Adds an entry, whose other fields are to be set. Ask {@link #isOverfull} afterwards. */
     int add(long traceHigh, long traceLow, long span) {
-        if (!makeRoom()) {
-            return NONE;
-        }
         int e;
         if (free == NONE) {
             e = used++;
@@ -183,8 +246,17 @@ final class EdgeStore {
         size--;
     }
 
+    /** Doubles the arrays, or adds what the memory allows unless that is not worth the copy. */
     private void grow() {
-        int n = next.length * 2;
+        int wanted = Math.min(size, most + 1 - size);
+        long affordable = registry.reservable(maxItems == 0) / entryBytes;
+        int more = (int) Math.min(wanted, affordable);
+        if ((more == wanted || more > size / 16) && registry.tryReserve((long) more * entryBytes)) {
+            resize(size + more);
+        }
+    }
+
+    private void resize(int n) {
         next = Arrays.copyOf(next, n);
         older = Arrays.copyOf(older, n);
         newer = Arrays.copyOf(newer, n);
@@ -201,7 +273,7 @@ final class EdgeStore {
         multiplier = Arrays.copyOf(multiplier, n);
         handoverNanos = Arrays.copyOf(handoverNanos, n);
         dimensions = Arrays.copyOf(dimensions, n);
-        heads = new int[n * 2];
+        heads = new int[Integer.highestOneBit(n) * 2];
         Arrays.fill(heads, NONE);
         for (int e = oldest; e != NONE; e = newer[e]) {
             int head = hash(traceIdLow[e], spanId[e]) & heads.length - 1;

@@ -78,9 +78,10 @@ final class LabelValues {
     }
 
     void join(byte[] bytes, int offset, int length) {
-        ensure(length);
-        System.arraycopy(bytes, offset, joined, joinedLength, length);
-        joinedLength += length;
+        int kept = Math.clamp(registry.significantBytes() - joinedLength, 0, length);
+        ensure(kept);
+        System.arraycopy(bytes, offset, joined, joinedLength, kept);
+        joinedLength += kept;
     }
 
     private void joinNumber(long number) {

@@ -135,6 +135,11 @@ public final class Processors implements AutoCloseable {
         }
     }
 
+    /** The number of spans so far that the service graph had no room for. */
+    public long evicted() {
+        return serviceGraphs == null ? 0 : serviceGraphs.dropped();
+    }
+
     /** The number of spans so far that ended too long ago, or in the future. */
     public long outsideSlack() {
         return outsideSlack;

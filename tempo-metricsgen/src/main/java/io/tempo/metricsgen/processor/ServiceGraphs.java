@@ -32,13 +32,16 @@ final class ServiceGraphs {
 
     private static final double NANOS = 1e9;
 
+    /** Most halves arrive within two export intervals of an SDK. */
+    private static final long USUAL_WAIT_MILLIS = 10_000;
+
     private final Registry registry;
     private final FilterPolicies filter;
     private final boolean filtered;
     private final SpanMultiplier multiplier;
     private final LabelValues values;
     private final EdgeSeries series;
-    private final EdgeStore store;
+    private EdgeStore store;
     private final UnmatchedSpans unmatched = new UnmatchedSpans();
     private final long waitMillis;
     private final Edge edge = new Edge();
@@ -69,6 +72,7 @@ final class ServiceGraphs {
     private long invalidEdges;
     private long namelessSpans;
     private long droppedSpans;
+    private long lastEvictionMillis;
     private long expiredClients;
     private long expiredServers;
 
@@ -82,7 +86,7 @@ final class ServiceGraphs {
                         config.enableTracestateSpanMultiplier(), config.spanMultiplierKey(), keys);
         values = new LabelValues(registry);
         series = new EdgeSeries(registry, settings);
-        store = new EdgeStore(registry, Math.max(1, config.maxItems()), config.dimensions().size());
+        store = new EdgeStore(registry, config.maxItems(), config.dimensions().size());
         waitMillis = config.waitForOtherHalf().toMillis();
         serviceName = keys.number(ServiceGraphSettings.SERVICE_NAME);
         peerService = keys.number(ServiceGraphSettings.PEER_SERVICE);
@@ -163,10 +167,9 @@ final class ServiceGraphs {
             return;
         }
         int entry = store.add(span.traceIdHigh, span.traceIdLow, key);
-        if (entry >= 0) {
-            store.half[entry] = Half.FILTERED;
-            store.expiresMillis[entry] = registry.nowMillis() + waitMillis;
-        }
+        store.half[entry] = Half.FILTERED;
+        store.expiresMillis[entry] = registry.nowMillis() + waitMillis;
+        makeRoom(entry);
     }
 
     /** Handles a server span without a parent. */
@@ -240,12 +243,14 @@ final class ServiceGraphs {
     private void pair(SpanFields span, boolean client, long key) {
         int other = store.find(span.traceIdHigh, span.traceIdLow, key);
         if (other < 0 || isSameSide(store.half[other], client)) {
-            if (!store.makeRoom()) {
-                // The halves of an edge usually arrive close together, so the oldest is the least
-                // likely to match.
-                giveUp(store.oldest(), true);
+            int entry = store(span, client, key);
+            if (store.takeEvicted(entry)) {
+                // Its other half is gone, so it would only take the place of a span that can match.
+                giveUp(entry, true);
+                store.remove(entry);
+            } else {
+                makeRoom(entry);
             }
-            store(span, client, key);
         } else if (store.half[other] == Half.FILTERED) {
             store.remove(other);
         } else {
@@ -256,6 +261,29 @@ final class ServiceGraphs {
         }
     }
 
+    /**
+     * Evicts one entry if the store is too full. The oldest goes if it is unlikely to match any
+     * more. Otherwise it is the next to match, as in a burst, and the newest goes.
+     */
+    private void makeRoom(int newest) {
+        if (!store.isOverfull()) {
+            return;
+        }
+        int oldest = store.oldest();
+        int victim = isWaiting(oldest) && !isOverdue(oldest) ? newest : oldest;
+        giveUp(victim, true);
+        store.evict(victim);
+        lastEvictionMillis = registry.nowMillis();
+    }
+
+    private boolean isWaiting(int e) {
+        return store.half[e] == Half.CLIENT || store.half[e] == Half.SERVER;
+    }
+
+    private boolean isOverdue(int e) {
+        return store.expiresMillis[e] - waitMillis + USUAL_WAIT_MILLIS <= registry.nowMillis();
+    }
+
     /** A message may have several consumers, both waiting and still to arrive. */
     private void consumers(SpanFields span, long key) {
         int other = store.find(span.traceIdHigh, span.traceIdLow, key);
@@ -263,9 +291,12 @@ final class ServiceGraphs {
             complete(span, true, other);
             other = store.find(span.traceIdHigh, span.traceIdLow, key);
         }
-        int entry = isRoomForMatched() ? store(span, true, key) : -1;
-        if (entry >= 0) {
+        if (isRoomForMatched()) {
+            int entry = store(span, true, key);
             store.half[entry] = Half.MATCHED_CLIENT;
+            if (store.isOverfull()) {
+                store.remove(entry);
+            }
         }
     }
 
@@ -278,12 +309,9 @@ final class ServiceGraphs {
         return client ? half == Half.CLIENT || half == Half.MATCHED_CLIENT : half == Half.SERVER;
     }
 
-    /** Stores an unmatched span; -1 if the store is full. */
+    /** Stores an unmatched span, and returns its entry. */
     private int store(SpanFields span, boolean client, long key) {
         int e = store.add(span.traceIdHigh, span.traceIdLow, key);
-        if (e < 0) {
-            return e;
-        }
         store.half[e] = client ? Half.CLIENT : Half.SERVER;
         store.expiresMillis[e] = registry.nowMillis() + waitMillis;
         store.service[e] = service;
@@ -354,26 +382,30 @@ final class ServiceGraphs {
         long now = registry.nowMillis();
         for (int e = store.oldest(); e >= 0 && store.expiresMillis[e] <= now; e = store.oldest()) {
             giveUp(e, false);
+            store.remove(e);
         }
+        if (now - lastEvictionMillis >= waitMillis) {
+            store.forgetEvicted();
+        }
+        store = store.shrunk();
     }
 
     /**
-     * Stops waiting for an entry's other half.
+     * Counts an entry whose other half is no longer awaited.
      *
      * @param early whether it is evicted to make room
      */
     private void giveUp(int e, boolean early) {
         boolean client = store.half[e] == Half.CLIENT;
-        if ((client || store.half[e] == Half.SERVER) && store.peer[e] != 0) {
+        if (isWaiting(e) && store.peer[e] != 0) {
             withPeer(e, client);
-        } else if (client || store.half[e] == Half.SERVER) {
+        } else if (isWaiting(e)) {
             if (early) {
                 droppedSpans++;
             } else {
                 unmatched(e, client);
             }
         }
-        store.remove(e);
     }
 
     private void unmatched(int e, boolean client) {
@@ -401,8 +433,13 @@ final class ServiceGraphs {
         end(store.seconds[e], store.seconds[e]);
     }
 
-    /** Ends its series. */
+    /**
+     * Counts the calls to peers that have not sent a span in the usual time, and ends its series.
+     */
     void close() {
+        for (int e = store.oldest(); e >= 0 && isOverdue(e); e = store.newerThan(e)) {
+            giveUp(e, false);
+        }
         registry.end(series.group());
         store.close();
     }
@@ -422,6 +459,11 @@ final class ServiceGraphs {
     }
 
     // ---- status ----
+
+    /** Spans that were evicted so far. */
+    long dropped() {
+        return droppedSpans;
+    }
 
     /** The totals so far. */
     EdgeCounts counts() {

@@ -93,7 +93,7 @@ final class SpanMetrics {
                         config.enableTracestateSpanMultiplier(), config.spanMultiplierKey(), keys);
         values = new LabelValues(registry);
         sanitization = settings.sanitization();
-        patterns = sanitization == Sanitization.OFF ? null : new SpanNamePatterns(registry.texts());
+        patterns = sanitization == Sanitization.OFF ? null : new SpanNamePatterns(registry);
         group = registry.group(true);
         labels = new LabelTemplate(registry, labelNames(config));
         targetInfo =
@@ -251,6 +251,9 @@ final class SpanMetrics {
     /** Ends its series. */
     void close() {
         registry.end(group);
+        if (patterns != null) {
+            patterns.close();
+        }
         if (targetInfo != null) {
             targetInfo.close();
         }

@@ -1,7 +1,9 @@
 package io.tempo.metricsgen.processor;
 
+import io.tempo.metricsgen.registry.Registry;
 import io.tempo.metricsgen.series.SymbolTable;
 
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -36,9 +38,19 @@ final class SpanNamePatterns {
     /** Shorter names have too few parts to identify the variable one. */
     private static final int FEWEST_PARTS = 3;
 
+    /**
+     * In longer names only ids vary, as the cost of learning grows with the square of the parts.
+     */
+    private static final int MOST_PARTS = 64;
+
+    /** Heap bytes of a learned text, without its characters. */
+    private static final int ENTRY_BYTES = 80;
+
     private static final String SEPARATORS = " /?&=,;()[]{}\"'";
 
+    private final Registry registry;
     private final SymbolTable texts;
+    private long reservedBytes;
     private int generation;
 
     /** The pattern of a name, by its text; 0 if it is not known. */
@@ -50,8 +62,14 @@ final class SpanNamePatterns {
     /** The number of names that differ in only one part, keyed by their common parts. */
     private final Map<String, Integer> alike = new HashMap<>();
 
-    SpanNamePatterns(SymbolTable texts) {
-        this.texts = texts;
+    SpanNamePatterns(Registry registry) {
+        this.registry = registry;
+        this.texts = registry.texts();
+    }
+
+    /** Releases the memory of what was learned. */
+    void close() {
+        registry.release(reservedBytes);
     }
 
     /** Text of the pattern of a name. */
@@ -63,7 +81,8 @@ final class SpanNamePatterns {
         if (name < patterns.length && patterns[name] != 0) {
             return patterns[name];
         }
-        int pattern = name == 0 ? 0 : texts.intern(pattern(texts.text(name)));
+        byte[] text = pattern(texts.text(name)).getBytes(StandardCharsets.UTF_8);
+        int pattern = registry.value(text, 0, text.length);
         if (name >= patterns.length) {
             patterns = Arrays.copyOf(patterns, Math.max(name + 1, texts.size() * 2));
         }
@@ -78,10 +97,10 @@ final class SpanNamePatterns {
                 parts.set(p, VARIES);
             }
         }
-        if (parts.size() < 2 * FEWEST_PARTS - 1) {
+        if (parts.size() < 2 * FEWEST_PARTS - 1 || parts.size() > 2 * MOST_PARTS) {
             return String.join("", parts);
         }
-        boolean isNew = names.size() < MAX_NAMES && names.add(String.join("", parts));
+        boolean isNew = learn(String.join("", parts), (parts.size() + 1) / 2);
         for (int p = 0; p < parts.size(); p += 2) {
             String part = parts.set(p, VARIES);
             if (part.isEmpty() || !varies(String.join("", parts), isNew)) {
@@ -89,6 +108,19 @@ final class SpanNamePatterns {
             }
         }
         return String.join("", parts);
+    }
+
+    /** Whether a name is new, and there is memory for it and its variants in {@link #alike}. */
+    private boolean learn(String name, int parts) {
+        long bytes = (parts + 1L) * (ENTRY_BYTES + name.length());
+        if (names.size() >= MAX_NAMES
+                || names.contains(name)
+                || bytes > registry.reservable(true)
+                || !registry.tryReserve(bytes)) {
+            return false;
+        }
+        reservedBytes += bytes;
+        return names.add(name);
     }
 
     private boolean varies(String common, boolean isNew) {

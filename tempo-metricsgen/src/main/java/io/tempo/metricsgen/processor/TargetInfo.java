@@ -19,6 +19,9 @@ import java.util.List;
  */
 final class TargetInfo {
 
+    /** Further attributes of a resource are left out, and its series is marked. */
+    static final int MAX_ATTRIBUTES = 256;
+
     private final Registry registry;
     private final LabelValues values;
     private final SeriesGroup group;
@@ -111,10 +114,15 @@ final class TargetInfo {
         length = 0;
         AttributeCursor attributes = new AttributeCursor();
         attributes.begin(span);
-        while (attributes.next()) {
-            if (!isExcluded(attributes)) {
-                put(name(attributes), values.of(attributes.value()));
+        for (int count = 0; attributes.next(); ) {
+            if (isExcluded(attributes)) {
+                continue;
             }
+            if (++count > MAX_ATTRIBUTES) {
+                put(registry.constant("metric_overflow"), registry.constant("true"));
+                break;
+            }
+            put(name(attributes), values.of(attributes.value()));
         }
         if (length > 0) {
             put(jobName, job);
@@ -136,7 +144,7 @@ final class TargetInfo {
 
     private int name(AttributeCursor attributes) {
         int from = attributes.keyOffset();
-        int bytes = attributes.keyLength();
+        int bytes = Math.min(attributes.keyLength(), registry.significantBytes());
         if (name.length <= bytes) {
             name = new byte[bytes * 2];
         }

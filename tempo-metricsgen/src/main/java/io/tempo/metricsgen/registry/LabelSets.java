@@ -115,17 +115,21 @@ final class LabelSets {
         table[slot] = (long) hash << 32 | set + 1;
     }
 
-    /** Hashes only the values, two at a time: sets with other names rarely have the same values. */
+    /** Hashes two labels at a time. Names count, since IDs in keys often have equal values. */
     static long longHash(int[] labels, int from, int end) {
         long h = (long) end - from;
         int p = from + 1;
         for (; p + 2 < end; p += 4) {
-            h = SeededHash.mix(h, (long) labels[p] << 32 | labels[p + 2]);
+            h = SeededHash.mix(h, (long) label(labels, p) << 32 ^ label(labels, p + 2));
         }
         if (p < end) {
-            h = SeededHash.mix(h, labels[p]);
+            h = SeededHash.mix(h, label(labels, p));
         }
         return h;
+    }
+
+    private static int label(int[] labels, int value) {
+        return labels[value] + 0x9E3779B1 * labels[value - 1];
     }
 
     private static int hash(int[] labels, int from, int end) {

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
 
 /**
@@ -46,7 +47,17 @@ public final class Registry implements AutoCloseable {
     /** Label sets per call of {@link Scan#advance}. */
     private static final int SETS_PER_STEP = 64;
 
+    /** While texts are refused, unused ones are looked for this often. */
+    private static final long TIDY_MILLIS = 1_000;
+
     private final SymbolTable texts = new SymbolTable();
+
+    /** Stands for a text that there was no memory for. Label sets with it overflow. */
+    private final int noRoom;
+
+    private final LongPredicate textsMayGrow = this::reserveTexts;
+    private boolean textsRefused;
+    private long tidiedMillis;
     private final BitSet constants = new BitSet();
 
     /**
@@ -118,7 +129,8 @@ public final class Registry implements AutoCloseable {
             reservedNames.set(constant(ClassicNames.label(common)));
         }
         overflowLabels = new int[] {constant("metric_overflow"), constant("true")};
-        labelLimiter = new LabelLimiter(constant(LabelLimiter.OVERFLOW));
+        noRoom = constant(LabelLimiter.OVERFLOW);
+        labelLimiter = new LabelLimiter(noRoom);
         textBytesToTidy = texts.memoryBytes() * 2 + TEXTS_NOT_WORTH_IT;
         countMemory();
     }
@@ -156,7 +168,47 @@ public final class Registry implements AutoCloseable {
 
     /** The number of a label name, cut at {@code max_label_name_length}. */
     public int labelName(byte[] ascii, int length) {
-        return texts.intern(ascii, 0, cutLength(length, settings.maxNameBytes()));
+        return intern(ascii, 0, cutLength(length, settings.maxNameBytes()));
+    }
+
+    /** How many of a text's first bytes decide what it is cut to, as a label's name or value. */
+    public int significantBytes() {
+        return settings.maxNameBytes() == 0 || settings.maxValueBytes() == 0
+                ? Integer.MAX_VALUE
+                : (int)
+                        Math.min(
+                                Integer.MAX_VALUE,
+                                4L * Math.max(settings.maxNameBytes(), settings.maxValueBytes()));
+    }
+
+    private int intern(byte[] bytes, int offset, int length) {
+        int number = texts.intern(bytes, offset, length, textsMayGrow);
+        return number < 0 ? noRoom : number;
+    }
+
+    private boolean reserveTexts(long bytes) {
+        if (!memory.tryAcquireShare(bytes, textBytesTaken, shareRatio())) {
+            textsRefused = true;
+            return false;
+        }
+        memoryTaken += bytes;
+        textBytesTaken += bytes;
+        return true;
+    }
+
+    private int shareRatio() {
+        return settings.multitenant() ? 1 : SINGLE_TENANT_RATIO;
+    }
+
+    /** Whether there was memory for all texts of a label set. */
+    boolean hasTexts(int[] pairs, int length) {
+        for (int p = 0; p < length; p++) {
+            if (pairs[p] == noRoom) {
+                memoryLimited++;
+                return false;
+            }
+        }
+        return true;
     }
 
     private static int cutLength(int length, int most) {
@@ -165,7 +217,7 @@ public final class Registry implements AutoCloseable {
 
     /** The number of a label's value; a value that is too long is cut at a character. */
     public int value(byte[] bytes, int offset, int length) {
-        return texts.intern(bytes, offset, cut(bytes, offset, length, settings.maxValueBytes()));
+        return intern(bytes, offset, cut(bytes, offset, length, settings.maxValueBytes()));
     }
 
     private static int cut(byte[] bytes, int offset, int length, int most) {
@@ -186,7 +238,8 @@ public final class Registry implements AutoCloseable {
      */
     public void tidyTexts(Consumer<BitSet> others) {
         long textBytes = texts.memoryBytes();
-        if (textBytes <= textBytesToTidy) {
+        boolean isShort = textsRefused && nowMillis - tidiedMillis >= TIDY_MILLIS;
+        if (textBytes <= textBytesToTidy && !isShort) {
             // Texts of refused label sets take memory too, until they are freed.
             charge(memoryTaken + textBytes - textBytesTaken);
             textBytesTaken = textBytes;
@@ -201,6 +254,8 @@ public final class Registry implements AutoCloseable {
         }
         others.accept(used);
         texts.keepOnly(used);
+        textsRefused = false;
+        tidiedMillis = nowMillis;
         textBytesToTidy = texts.memoryBytes() * 2 + TEXTS_NOT_WORTH_IT;
         countLabelsAnew();
         countMemory();
@@ -272,8 +327,7 @@ public final class Registry implements AutoCloseable {
         }
         long textBytes = texts.memoryBytes();
         long more = bytes + textBytes - textBytesTaken;
-        if (!memory.tryAcquireShare(
-                more, memoryTaken, settings.multitenant() ? 1 : SINGLE_TENANT_RATIO)) {
+        if (!memory.tryAcquireShare(more, memoryTaken - reservedBytes, shareRatio())) {
             memoryLimited++;
             return false;
         }
@@ -283,9 +337,25 @@ public final class Registry implements AutoCloseable {
         return true;
     }
 
+    /** The bytes of the budget of all tenants. */
+    public long memoryLimit() {
+        return memory.limit();
+    }
+
     /**
-     * Takes memory for spans that wait in a processor. It is not subject to the tenant's share, so
-     * that too many series do not also break the edges that exist.
+     * How many bytes {@link #tryReserve} could take now.
+     *
+     * @param leavingHalf whether as much has to stay free as is reserved then, for series and for
+     *     other tenants
+     */
+    public long reservable(boolean leavingHalf) {
+        long free = memory.limit() - memory.used();
+        return leavingHalf ? (free - reservedBytes) / 2 : free;
+    }
+
+    /**
+     * Takes memory for the state of a processor, such as waiting spans. It is not subject to the
+     * share for series, so that too many series do not also break the edges that exist.
      *
      * @return false if the budget is used up
      */

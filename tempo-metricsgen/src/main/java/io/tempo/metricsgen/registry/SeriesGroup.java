@@ -96,6 +96,9 @@ public final class SeriesGroup {
         if (!registry.isText(pairs, length)) {
             return INVALID;
         }
+        if (!registry.hasTexts(pairs, length)) {
+            return overflow();
+        }
         int[] limited = labelsLimited ? registry.limitLabels(pairs, length) : pairs;
         if (labelsLimited) {
             int known = sets.find(limited, length);

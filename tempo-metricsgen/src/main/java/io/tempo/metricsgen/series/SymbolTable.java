@@ -6,6 +6,7 @@ import io.tempo.core.model.SeededHash;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.function.LongPredicate;
 
 /**
  * Names and values of labels, in UTF-8, each once and with a number. Number 0 is the empty text.
@@ -41,13 +42,25 @@ public final class SymbolTable {
 
     /** The number of a text, which is assigned if the text is new. */
     public int intern(byte[] source, int offset, int length) {
+        return intern(source, offset, length, _ -> true);
+    }
+
+    /**
+     * Likewise; -1 if the text is new and there is no room for it.
+     *
+     * @param mayGrow is asked with the heap bytes that the table would grow by
+     */
+    public int intern(byte[] source, int offset, int length, LongPredicate mayGrow) {
         int hash = SeededHash.of(source, offset, length);
         int mask = table.length - 1;
         int slot = hash & mask;
         while (true) {
             long entry = table[slot];
             if (entry == 0) {
-                return add(source, offset, length, hash, slot);
+                long growth = growth(length);
+                return growth == 0 || mayGrow.test(growth)
+                        ? add(source, offset, length, hash, slot)
+                        : -1;
             }
             if ((int) (entry >>> 32) == hash && is((int) entry - 1, source, offset, length)) {
                 return (int) entry - 1;
@@ -151,6 +164,15 @@ public final class SymbolTable {
     private boolean is(int number, byte[] source, int offset, int length) {
         int from = offsets[number];
         return lengths[number] == length && ByteRanges.equal(bytes, from, source, offset, length);
+    }
+
+    /** What {@link #add} adds to {@link #memoryBytes}. */
+    private long growth(int length) {
+        long needed = (long) used + length;
+        int texts = size - freeCount + 1;
+        return (needed > bytes.length ? Math.max(bytes.length, needed - bytes.length) : 0)
+                + (freeCount == 0 && size == offsets.length ? 8L * size : 0)
+                + (texts * 2 > table.length ? 8L * (tableSize(texts) - table.length) : 0);
     }
 
     private int add(byte[] source, int offset, int length, int hash, int slot) {

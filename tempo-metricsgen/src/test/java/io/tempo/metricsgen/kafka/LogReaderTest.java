@@ -196,7 +196,7 @@ class LogReaderTest {
     @Test
     void whoComesBackGoesOnButNotWithWhatIsTooOld() throws Exception {
         send(7);
-        kafka.advance(Duration.ofMinutes(1));
+        kafka.advance(Duration.ofMinutes(11));
         send(10);
         try (Reading first = new Reading("a", "")) {
             Eventually.until("what is young is read", () -> first.calls() == 10);
@@ -227,7 +227,7 @@ class LogReaderTest {
         kafka.admin().deleteRecords(all).all().get();
         send(40);
         send(40);
-        kafka.advance(Duration.ofMinutes(1));
+        kafka.advance(Duration.ofMinutes(11));
         send(30);
 
         try (Reading again = new Reading("a", "")) {

@@ -8,16 +8,13 @@ import io.tempo.metricsgen.registry.RegistrySettings;
 import io.tempo.metricsgen.series.KeptSeries;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 
 /** A tenant's processors, configured by YAML, and the series that they produce. */
 final class ProcessorRun {
 
-    private final Registry registry =
-            new Registry(
-                    new RegistrySettings(Map.of(), 900_000, 1024, 2048, false),
-                    new MemoryAccount(1L << 30),
-                    SentSpans.NOW);
+    private final Registry registry;
     private final KeptSeries kept = new KeptSeries();
     final Processors processors;
 
@@ -33,7 +30,17 @@ final class ProcessorRun {
      * @param sanitization of span names
      */
     ProcessorRun(String names, String sanitization, String yaml) {
+        this(names, sanitization, yaml, new MemoryAccount(1L << 30));
+    }
+
+    ProcessorRun(String names, String sanitization, String yaml, MemoryAccount memory) {
+        registry = registry(memory);
         processors = new Processors(registry, settings(names, sanitization, yaml));
+    }
+
+    static Registry registry(MemoryAccount memory) {
+        return new Registry(
+                new RegistrySettings(Map.of(), 900_000, 1024, 2048, false), memory, SentSpans.NOW);
     }
 
     static ProcessorSettings settings(String names, String yaml) {
@@ -56,7 +63,7 @@ final class ProcessorRun {
     }
 
     ProcessorRun send(SentSpans spans) {
-        processors.add(spans.batch(), Duration.ofSeconds(30));
+        processors.add(spans.batch(), Duration.ofMinutes(10));
         return this;
     }
 
@@ -70,6 +77,12 @@ final class ProcessorRun {
     Map<String, Double> series(String start) {
         registry.collect(kept);
         return kept.values(start);
+    }
+
+    /** The timestamps of a collection, including those of series that end. */
+    List<KeptSeries.Moment> moments() {
+        registry.collect(kept);
+        return kept.moments;
     }
 
     /** The estimated number of series with sanitized names. */

@@ -91,7 +91,7 @@ class ServiceGraphsTest {
             for (List<SentSpans> order : Collections2.permutations(services)) {
                 ProcessorRun run = run("");
                 order.forEach(run::send);
-                run.later(10);
+                run.later(120);
 
                 assertThat(run.series(REQUESTS).keySet())
                         .containsExactlyInAnyOrder(
@@ -108,7 +108,7 @@ class ServiceGraphsTest {
                 new SentSpans()
                         .service("shop")
                         .span(SPAN_KIND_SERVER, 1, 0, "get", 1, ServiceGraphsTest::shared));
-        run.later(10);
+        run.later(120);
 
         assertThat(run.series(REQUESTS).keySet())
                 .containsExactly(
@@ -124,7 +124,7 @@ class ServiceGraphsTest {
                         .span(SPAN_KIND_CLIENT, 2, 1, "get", 1)
                         .service("shop")
                         .span(SPAN_KIND_SERVER, 3, 2, "get", 1, span -> span.setFlags(-1)));
-        run.later(10);
+        run.later(120);
 
         assertThat(run.series(REQUESTS).keySet())
                 .containsExactly("{client=\"gate\",server=\"shop\"}");
@@ -141,7 +141,7 @@ class ServiceGraphsTest {
                 new SentSpans()
                         .service("shop")
                         .span(SPAN_KIND_CLIENT, 1, 0, "pay", 1, with("service.peer.name", "bank")));
-        run.later(10);
+        run.later(120);
         assertThat(run.series(REQUESTS).keySet()).singleElement().asString().contains("bank");
     }
 
@@ -170,7 +170,7 @@ class ServiceGraphsTest {
                                                 .addAttributes(
                                                         SentSpans.attribute(
                                                                 "network.peer.port", 5432))));
-        run.later(10);
+        run.later(120);
 
         assertThat(run.series(REQUESTS).keySet())
                 .containsExactlyInAnyOrder(
@@ -213,7 +213,7 @@ class ServiceGraphsTest {
         assertThat(run.series("traces_service_graph_request_messaging_system_seconds_sum"))
                 .containsEntry(type + "\"mail\"}", 1.0)
                 .containsEntry(type + "\"bill\"}", 1.5);
-        run.later(10);
+        run.later(120);
         assertThat(run.processors.unmatched()).isEmpty();
     }
 
@@ -257,13 +257,13 @@ class ServiceGraphsTest {
         assertThat(status.waiting()).isZero();
         assertThat(status.dropped()).isOne();
         assertThat(status.nameless()).isOne();
-        assertThat(status.expiredClients()).isOne();
-        assertThat(status.expiredServers()).isEqualTo(2);
+        assertThat(status.expiredClients()).isEqualTo(2);
+        assertThat(status.expiredServers()).isOne();
         TraceId trace = new TraceId(0, 7);
         assertThat(run.processors.unmatched())
                 .containsExactly(
-                        new UnmatchedService("shop", false, 2, trace),
-                        new UnmatchedService("web", true, 1, trace));
+                        new UnmatchedService("web", true, 2, trace),
+                        new UnmatchedService("shop", false, 1, trace));
         assertThat(run.series("")).isEmpty();
     }
 
@@ -282,7 +282,7 @@ class ServiceGraphsTest {
                         .service("shop")
                         .span(SPAN_KIND_SERVER, 3, 1, "health", 1)
                         .span(SPAN_KIND_SERVER, 4, 2, "GET", 1));
-        run.later(10);
+        run.later(120);
 
         assertThat(run.series("")).isEmpty();
         assertThat(run.processors.unmatched()).isEmpty();

@@ -220,14 +220,14 @@ class SpanMetricsTest {
                                 0,
                                 "old",
                                 1,
-                                span -> span.setEndTimeUnixNano(now - 31_000_000_000L))
+                                span -> span.setEndTimeUnixNano(now - 601_000_000_000L))
                         .span(
                                 SPAN_KIND_SERVER,
                                 3,
                                 0,
                                 "early",
                                 1,
-                                span -> span.setEndTimeUnixNano(now + 31_000_000_000L)));
+                                span -> span.setEndTimeUnixNano(now + 601_000_000_000L)));
 
         assertThat(run.series(CALLS)).hasSize(1);
         assertThat(run.processors.counts().received()).isEqualTo(3);

@@ -2,6 +2,8 @@ package io.tempo.metricsgen.processor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.memory.MemoryAccount;
+import io.tempo.metricsgen.registry.Registry;
 import io.tempo.metricsgen.series.SymbolTable;
 
 import org.junit.jupiter.api.Test;
@@ -12,8 +14,9 @@ import java.util.BitSet;
 
 class SpanNamePatternsTest {
 
-    private final SymbolTable texts = new SymbolTable();
-    private final SpanNamePatterns patterns = new SpanNamePatterns(texts);
+    private final Registry registry = ProcessorRun.registry(new MemoryAccount(1 << 30));
+    private final SymbolTable texts = registry.texts();
+    private final SpanNamePatterns patterns = new SpanNamePatterns(registry);
 
     private String pattern(String name) {
         return texts.text(patterns.of(texts.intern(name)));
