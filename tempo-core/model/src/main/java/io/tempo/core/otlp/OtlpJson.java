@@ -35,8 +35,11 @@ import java.util.List;
  */
 public final class OtlpJson {
 
-    /** Deep enough for {@link OtlpScanner#MAX_VALUE_DEPTH}, at four levels a nested value. */
-    private static final int MAX_NESTING = 160;
+    /** Bounds the parser's memory. Values are skipped long before, at up to four levels each. */
+    private static final int MAX_NESTING = 10_000;
+
+    /** How deep {@code trace} and {@code result} may wrap a request. */
+    private static final int MAX_WRAPPERS = 8;
 
     private static final JsonFactory FACTORY =
             JsonFactory.builder()
@@ -63,6 +66,8 @@ public final class OtlpJson {
 
     /** Whether a span or a log record was read. */
     private boolean hasItems;
+
+    private int valueDepth;
 
     /** The path of the first list or object that was skipped as unknown; null if none was. */
     private String skipped;
@@ -165,6 +170,7 @@ public final class OtlpJson {
     private void unknown(MessageType type, String name) throws IOException {
         if (type == MessageType.REQUEST
                 && parser.currentToken() == JsonToken.START_OBJECT
+                && parser.getParsingContext().getNestingDepth() <= MAX_WRAPPERS
                 && (name.equals("trace") || name.equals("result"))) {
             message(type);
             return;
@@ -223,7 +229,14 @@ public final class OtlpJson {
                                     : "an object");
                 }
                 int mark = out.begin(number);
-                message(field.message());
+                int values = field.message() == MessageType.ANY_VALUE ? 1 : 0;
+                valueDepth += values;
+                if (valueDepth > OtlpScanner.MAX_VALUE_DEPTH) {
+                    parser.skipChildren(); // the scanner cuts the list that has this value
+                } else {
+                    message(field.message());
+                }
+                valueDepth -= values;
                 out.end(mark);
             }
             case TEXT -> text(number);

@@ -2,20 +2,27 @@ package io.tempo.core.otlp;
 
 import io.tempo.core.otlp.MessageType.Field;
 
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
  * Rewrites a well-formed message so that each singular embedded message occurs at most once and of
  * a oneof only the member that counts is left, as protobuf's merging says: occurrences of an
  * embedded message merge as if their encodings were one behind the other; a member of a oneof
- * replaces another one, but merges with itself.
+ * replaces another one, but merges with itself. A list whose elements would be deeper than {@link
+ * OtlpScanner#MAX_VALUE_DEPTH} is replaced by {@link #TOO_DEEP}.
  *
  * <p>For requests that {@link OtlpScanner} found to need it, which is next to none; each level of
  * nesting is copied once.
  */
 final class OtlpNormalizer {
 
+    static final String TOO_DEEP = "[nested too deeply]";
+
+    private static final int STRING_VALUE = 1;
+
     private byte[] bytes;
+    private int valueDepth;
 
     private OtlpNormalizer(byte[] bytes) {
         this.bytes = bytes;
@@ -29,6 +36,29 @@ final class OtlpNormalizer {
     }
 
     private void message(MessageType type, int from, int end, ProtoWriter out) {
+        int values = type == MessageType.ANY_VALUE ? 1 : 0;
+        valueDepth += values;
+        if (values > 0 && valueDepth == OtlpScanner.MAX_VALUE_DEPTH && hasElements(from, end)) {
+            out.bytes(STRING_VALUE, TOO_DEEP.getBytes(StandardCharsets.UTF_8));
+        } else {
+            fields(type, from, end, out);
+        }
+        valueDepth -= values;
+    }
+
+    /** Whether a value is an array or a map that is not empty. */
+    private boolean hasElements(int from, int end) {
+        WireCursor cursor = new WireCursor(bytes, from, end);
+        while (cursor.next()) {
+            Field field = MessageType.ANY_VALUE.field(cursor.field());
+            if (field != null && field.message() != null && cursor.end() > cursor.start()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void fields(MessageType type, int from, int end, ProtoWriter out) {
         WireCursor cursor = new WireCursor(bytes, from, end);
         int kept = type.oneof ? lastMember(type, from, end) : 0;
         int keptFrom = type.oneof ? lastRun(type, kept, from, end) : 0;

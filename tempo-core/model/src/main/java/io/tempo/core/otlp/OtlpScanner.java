@@ -10,9 +10,9 @@ import java.util.Objects;
  * wire) in one pass and finds its spans, building no objects.
  *
  * <p>Refused as malformed: whatever protobuf refuses (cut or overlong numbers, lengths that point
- * outside, unbalanced groups, field number 0), a known field with another wire type, and attribute
- * values nested more than {@link #MAX_VALUE_DEPTH} deep. Text is not checked for being UTF-8: a
- * single bad attribute should not cost a client its whole request.
+ * outside, unbalanced groups, field number 0), and a known field with another wire type. A single
+ * bad attribute should not cost a client its whole request, so text is not checked for being UTF-8,
+ * and values are cut at {@link #MAX_VALUE_DEPTH}.
  *
  * <p>Protobuf lets a singular message field occur several times, which means the merge of all
  * occurrences. No exporter does this; such a request is first rewritten by {@link OtlpNormalizer},
@@ -54,7 +54,8 @@ public final class OtlpScanner {
     private int pos;
 
     /**
-     * Whether a singular message occurred twice, so that ranges of it cannot be used as they are.
+     * Whether a singular message occurred twice or a value is too deep, so that ranges of the request
+     * cannot be used as they are.
      */
     private boolean needsMerging;
 
@@ -333,8 +334,9 @@ public final class OtlpScanner {
             attribute(fieldEnd);
         } else if (field.message() == MessageType.ANY_VALUE) {
             if (valueDepth == MAX_VALUE_DEPTH) {
-                throw malformed(
-                        type, tag, "is nested more than " + MAX_VALUE_DEPTH + " values deep");
+                needsMerging = true;
+                pos = fieldEnd;
+                return;
             }
             message(MessageType.ANY_VALUE, fieldEnd, valueDepth + 1);
         } else {

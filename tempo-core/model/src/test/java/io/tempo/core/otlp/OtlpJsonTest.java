@@ -299,7 +299,22 @@ class OtlpJsonTest {
         String open = "{\"resourceSpans\": [{\"unknown\": " + "[".repeat(100_000);
         assertThatThrownBy(() -> read(open))
                 .isInstanceOf(OtlpException.class)
-                .hasMessageContaining("at most 160 levels");
+                .hasMessageContaining("at most 10000 levels");
+    }
+
+    @Test
+    void aValueNestedTooDeepDoesNotFailItsRequest() throws Exception {
+        String value =
+                "{\"arrayValue\":{\"values\":[".repeat(2000) + "{}" + "]}}".repeat(2000);
+        String span =
+                "{\"traceId\":\"%s\",\"spanId\":\"%s\",\"attributes\":[{\"key\":\"k\",\"value\":%s}]}"
+                        .formatted("1".repeat(32), "2".repeat(16), value);
+        String json = "{\"resourceSpans\":[{\"scopeSpans\":[{\"spans\":[" + span + "," + span + "]}]}]}";
+
+        SpanBatch batch = OtlpScanner.scan(OtlpJson.toProtobuf(json.getBytes(StandardCharsets.UTF_8)));
+
+        assertThat(batch.spanCount()).isEqualTo(2);
+        assertThat(new String(batch.body(), StandardCharsets.UTF_8)).contains(OtlpNormalizer.TOO_DEEP);
     }
 
     @Property(tries = 500)

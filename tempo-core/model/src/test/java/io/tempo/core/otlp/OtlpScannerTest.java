@@ -142,12 +142,20 @@ class OtlpScannerTest {
     }
 
     @Test
-    void refusesValuesNestedTooDeep() {
+    void cutsValuesNestedTooDeepAndKeepsTheirSpans() throws Exception {
         for (int depth : new int[] {OtlpScanner.MAX_VALUE_DEPTH + 1, 500}) {
-            byte[] body = deep(depth);
-            assertThatThrownBy(() -> OtlpScanner.scan(body))
-                    .isInstanceOf(OtlpException.class)
-                    .hasMessageContaining("is nested more than 32 values deep");
+            SpanBatch batch = OtlpScanner.scan(deep(depth));
+
+            assertThat(batch.spanCount()).isEqualTo(1);
+            Span span = TracesData.parseFrom(batch.body()).getResourceSpans(0).getScopeSpans(0).getSpans(0);
+            AnyValue value = span.getEvents(0).getAttributes(0).getValue();
+            for (int level = 1; level < OtlpScanner.MAX_VALUE_DEPTH; level++) {
+                value =
+                        value.hasArrayValue()
+                                ? value.getArrayValue().getValues(0)
+                                : value.getKvlistValue().getValues(0).getValue();
+            }
+            assertThat(value.getStringValue()).isEqualTo("[nested too deeply]");
         }
     }
 
