@@ -149,7 +149,7 @@ async function histogramOf(
       ? ([narrowed(query, TOP), 'trace:duration', TRACE_FAILED.field] as const)
       : ([query, 'duration', FAILED.field] as const);
   const histogram = (spans: string) =>
-    `${spans} | histogram_over_time(${measure}) by (${outcome}) with (exemplars=false, zeros=true)`;
+    `${spans} | histogram_over_time(${measure}) by (${outcome}) with (exemplars=false)`;
   const isFailed = (one: Series) => labelOf(one, outcome) === 'failed';
   // A sample does not join split traces, and saves nothing if all spans have failed.
   const maySample = noun === 'span' && testsSingleSpans(query) && !filterOf(query)?.some(isFailure) && !countsExactly();

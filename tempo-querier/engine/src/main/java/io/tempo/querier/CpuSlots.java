@@ -12,8 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Limits how many scans compute at a time. A free processor goes to the query with the lowest
- * {@link QueryAccount#rank}, and within that query to its earliest job. Thread-safe.
+ * Limits how many scans compute at a time. A free processor goes to a {@linkplain
+ * QueryAccount#isShort short} query if one waits, then to the query with the lowest {@link
+ * QueryAccount#rank}, and within that query to its earliest job. Thread-safe.
  */
 final class CpuSlots {
 
@@ -23,9 +24,18 @@ final class CpuSlots {
             Comparator.<Waiter>comparingLong(waiter -> waiter.query.rank())
                     .thenComparingLong(Waiter::job);
 
+    /** By rank alone, a query that has run for a minute would be ahead of every new one. */
+    private static final Comparator<Waiter> SHORT_FIRST =
+            Comparator.<Waiter, Boolean>comparing(waiter -> !waiter.query.isShort())
+                    .thenComparing(ORDER);
+
+    /** One turn in this many goes by rank alone, so that long queries do not starve. */
+    private static final int PATIENCE = 8;
+
     // Guarded by this.
     private final List<Waiter> waiting = new ArrayList<>();
     private int free;
+    private long turns;
 
     private record Waiter(QueryAccount query, long job, CountDownLatch served) {}
 
@@ -68,14 +78,19 @@ final class CpuSlots {
         if (waiting.isEmpty()) {
             free++;
         } else {
-            Waiter next = Collections.min(waiting, ORDER);
+            Waiter next = Collections.min(waiting, ++turns % PATIENCE == 0 ? ORDER : SHORT_FIRST);
             waiting.remove(next);
             next.served.countDown();
         }
     }
 
-    /** Whether a job of a query with a lower rank than this is waiting. */
-    synchronized boolean isWantedBelow(long rank) {
-        return waiting.stream().anyMatch(waiter -> waiter.query.rank() < rank);
+    /** Whether a job of a query that goes before this one is waiting. */
+    synchronized boolean isWantedBefore(QueryAccount query) {
+        Waiter own = new Waiter(query, Long.MIN_VALUE, null);
+        return waiting.stream()
+                .anyMatch(
+                        waiter ->
+                                !waiter.query.equals(query)
+                                        && SHORT_FIRST.compare(waiter, own) < 0);
     }
 }

@@ -111,9 +111,14 @@ final class JobResources implements JobControl, ReadThrottle, AutoCloseable {
     public void beforeDecode(long bytes) {
         decodedBytes += bytes;
         grow();
+        checkpoint();
+    }
+
+    /** Ends a job that was cancelled, and lets a more urgent one compute first. */
+    void checkpoint() {
         if (hasProcessor && System.nanoTime() - computingSinceNanos >= SLICE_NANOS) {
             countTime();
-            if (processors.isWantedBelow(query.rank())) {
+            if (processors.isWantedBefore(query)) {
                 releaseProcessor();
             }
         }

@@ -4,6 +4,7 @@ import io.tempo.core.memory.MemoryPool;
 import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.memory.MemoryRevokedException;
 import io.tempo.core.memory.QueryAccount;
+import io.tempo.core.tasks.Checkpoint;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
 import io.tempo.querier.job.JobResult;
@@ -119,7 +120,8 @@ public final class ScanScheduler {
                 if (restarted) {
                     running.markRestarted();
                 }
-                JobResult result = work.apply(running);
+                JobResult result =
+                        Checkpoint.during(running::checkpoint, () -> work.apply(running));
                 return result.withWork(result.work().plus(restarts));
             } catch (MemoryRevokedException e) {
                 // The next attempt waits until the job that needed the memory has it.

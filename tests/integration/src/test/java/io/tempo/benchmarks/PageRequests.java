@@ -79,9 +79,7 @@ record PageRequests(Marketplace market, MarketFilter filter, long start, long en
 
     /** The chart of a filter's spans. After a sample, it counts the failures exactly. */
     private void histogram(Api api) {
-        String measure =
-                " | histogram_over_time(duration) by (span:outcome) with (exemplars=false,"
-                        + " zeros=true";
+        String measure = " | histogram_over_time(duration) by (span:outcome) with (exemplars=false";
         if (series(api, spans() + measure + smallScan() + ")").has("message")) {
             get(api, SERIES, failed(spans()) + measure + ")");
         }

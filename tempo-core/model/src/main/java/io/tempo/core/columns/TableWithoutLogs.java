@@ -467,6 +467,11 @@ public final class TableWithoutLogs implements TraceTable {
     }
 
     @Override
+    public void visitAttributeKeys(AttributeScope scope, Predicate<String> visitor) {
+        stored.visitAttributeKeys(scope, visitor);
+    }
+
+    @Override
     public ServiceStats serviceStats(int trace) {
         ServiceStats all = stored.serviceStats(trace);
         if (!hasRecords(trace)) {

@@ -121,6 +121,18 @@ public interface TraceTable {
     Set<String> attributeKeys(AttributeScope scope);
 
     /**
+     * Passes the {@link #attributeKeys} to a visitor until it returns false, some perhaps
+     * repeatedly. A block does not hold them all for this, which matters if keys contain IDs.
+     */
+    default void visitAttributeKeys(AttributeScope scope, Predicate<String> visitor) {
+        for (String key : attributeKeys(scope)) {
+            if (!visitor.test(key)) {
+                return;
+            }
+        }
+    }
+
+    /**
      * Whether some owner may have this text as (an element of) its value of the attribute. May say
      * yes wrongly, never no; a cheap check before any column is loaded.
      */

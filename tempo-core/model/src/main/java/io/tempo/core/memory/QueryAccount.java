@@ -9,6 +9,8 @@ public final class QueryAccount implements AutoCloseable {
     /** A second of computing puts a query behind those that begin up to this much later. */
     private static final int DELAY_FACTOR = 32;
 
+    private static final long SHORT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
     private static final long MAX_DELAY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     final QueryMemory memory;
@@ -72,6 +74,11 @@ public final class QueryAccount implements AutoCloseable {
      */
     public long rank() {
         return beganNanos + Math.min(MAX_DELAY_NANOS, DELAY_FACTOR * computedNanos.get());
+    }
+
+    /** Whether its jobs have computed for less than half a second in this process. */
+    public boolean isShort() {
+        return computedNanos.get() < SHORT_NANOS;
     }
 
     long bytes() {

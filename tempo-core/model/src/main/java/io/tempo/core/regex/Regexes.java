@@ -22,6 +22,9 @@ public final class Regexes {
     /** RE2/J takes time quadratic in the length of some patterns. */
     private static final int MAX_LENGTH = 16 * 1024;
 
+    /** The matcher recurses for each, and overflows a stack of 1 MiB at about 6,000. */
+    private static final int MAX_EMPTY_STEPS = 4_000;
+
     /** RE2/J refuses more by itself. */
     private static final int MAX_REPETITIONS = 1000;
 
@@ -47,6 +50,16 @@ public final class Regexes {
         Optional<String> list = pattern.length() > MAX_LENGTH ? grouped(pattern) : Optional.empty();
         if (list.isEmpty()) {
             weigh(pattern);
+            if (EmptySteps.of(pattern) > MAX_EMPTY_STEPS) {
+                list = grouped(pattern);
+                if (list.isEmpty()) {
+                    throw new IllegalArgumentException(
+                            "regular expression too large: at most "
+                                    + MAX_EMPTY_STEPS
+                                    + " alternatives and optional parts in a row, unless it only"
+                                    + " lists values, as in a|b|c");
+                }
+            }
         }
         try {
             return Pattern.compile(list.orElse(pattern), Pattern.DOTALL);
@@ -55,6 +68,11 @@ public final class Regexes {
             String message = e.getMessage().replace("`(?s)" + pattern, "`" + pattern);
             throw new IllegalArgumentException(message, e);
         }
+    }
+
+    /** Whether a whole text in UTF-8 matches. It passes {@link io.tempo.core.tasks.Checkpoint}s. */
+    public static boolean matches(Pattern pattern, byte[] text, int offset, int length) {
+        return CheckedText.matches(pattern, text, offset, length);
     }
 
     /**
@@ -81,6 +99,9 @@ public final class Regexes {
                 list.append(")|(");
                 group = at;
             } else if (c == '\\' && at + 1 < values.length()) {
+                if ("bBAz".indexOf(values.charAt(at + 1)) >= 0) {
+                    return Optional.empty();
+                }
                 list.append(c).append(values.charAt(++at));
             } else {
                 list.append(c);
@@ -155,7 +176,7 @@ public final class Regexes {
     }
 
     /** Behind an escaped character, or behind a run of literal text: {@code \\Q...\\E}. */
-    private static int escapeEnd(String pattern, int start) {
+    static int escapeEnd(String pattern, int start) {
         if (!pattern.startsWith("\\Q", start)) {
             return Math.min(start + 2, pattern.length());
         }
@@ -164,7 +185,7 @@ public final class Regexes {
     }
 
     /** The larger number of {@code n} or {@code n,m}; 1 if it is not a repetition. */
-    private static long repetitions(String pattern, int start, int end) {
+    static long repetitions(String pattern, int start, int end) {
         long max = 0;
         long number = 0;
         for (int i = start; i < end; i++) {
@@ -184,7 +205,7 @@ public final class Regexes {
     /**
      * Where a character comes next; -1 if that is further than a repetition or class name is long.
      */
-    private static int indexNear(String pattern, char c, int start) {
+    static int indexNear(String pattern, char c, int start) {
         return pattern.indexOf(c, start, Math.min(pattern.length(), start + 16));
     }
 

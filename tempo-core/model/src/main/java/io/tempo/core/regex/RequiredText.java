@@ -1,6 +1,7 @@
 package io.tempo.core.regex;
 
 import io.tempo.core.model.LittleEndian;
+import io.tempo.core.tasks.Checkpoint;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -39,6 +40,7 @@ public sealed interface RequiredText {
         @Override
         public boolean mayMatch(byte[] text, int from, int to) {
             for (RequiredText part : parts) {
+                Checkpoint.pass(1 + (to - from) / Long.BYTES);
                 if (!part.mayMatch(text, from, to)) {
                     return false;
                 }
@@ -53,6 +55,7 @@ public sealed interface RequiredText {
         @Override
         public boolean mayMatch(byte[] text, int from, int to) {
             for (RequiredText branch : branches) {
+                Checkpoint.pass(1 + (to - from) / Long.BYTES);
                 if (branch.mayMatch(text, from, to)) {
                     return true;
                 }
@@ -116,6 +119,9 @@ public sealed interface RequiredText {
             int i = 0;
             while (i < bytes.length && (text[at + i] | caseBit) == bytes[i]) {
                 i++;
+            }
+            if (i > 64) {
+                Checkpoint.pass(i);
             }
             return i == bytes.length;
         }

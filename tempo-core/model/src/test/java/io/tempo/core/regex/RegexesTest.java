@@ -49,6 +49,9 @@ class RegexesTest {
                     "(".repeat(20_000) + "a" + ")".repeat(20_000),
                     "[a-z](\\Qxxxx\\E|[[:alpha:]]{500}){500}",
                     "x".repeat(200_000),
+                    "x" + "(z?){1000}".repeat(2),
+                    "(?:z|)".repeat(2000),
+                    "\\b".repeat(8000),
                     "(" + "x".repeat(200) + "){999}",
                 }) {
             assertThatThrownBy(() -> Regexes.compile(pattern))

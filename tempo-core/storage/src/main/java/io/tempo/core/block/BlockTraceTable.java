@@ -255,17 +255,30 @@ final class BlockTraceTable implements TraceTable {
     @Override
     public Set<String> attributeKeys(AttributeScope scope) {
         Set<String> keys = new LinkedHashSet<>();
+        visitAttributeKeys(
+                scope,
+                key -> {
+                    keys.add(key);
+                    return true;
+                });
+        return keys;
+    }
+
+    @Override
+    public void visitAttributeKeys(AttributeScope scope, Predicate<String> visitor) {
         if (scope == AttributeScope.LINK && schema.spanLinks >= 0) {
             SpanColumns links = encodedLinks();
             for (int a = 0; a < links.linkAttributes.start()[links.linkCount()]; a++) {
-                keys.add(links.strings.text(links.linkAttributes.key()[a]));
+                if (!visitor.test(links.strings.text(links.linkAttributes.key()[a]))) {
+                    return;
+                }
             }
-            return keys;
+            return;
         }
-        return read(
+        read(
                 () -> {
-                    attributes(scope).addKeys(keys);
-                    return keys;
+                    attributes(scope).visitKeys(visitor);
+                    return null;
                 });
     }
 

@@ -17,7 +17,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 
@@ -113,22 +112,24 @@ final class TableAttributes {
         return found;
     }
 
-    /** Adds every key that some owner has. */
-    void addKeys(Set<String> keys) throws IOException {
+    /** As {@link TraceTable#visitAttributeKeys}. */
+    void visitKeys(Predicate<String> visitor) throws IOException {
         ByteStrings generically = dictionary(leaves.key());
         if (generically == null && rows.mayHaveValues(leaves.key())) {
             generically = generic().keys();
         }
         for (int id = 0; generically != null && id < generically.size(); id++) {
-            keys.add(generically.text(id));
+            if (!visitor.test(generically.text(id))) {
+                return;
+            }
         }
         for (AttributeLeaf leaf : own) {
-            if (!keys.contains(leaf.key()) && hasValue(leaf.leaf())) {
-                keys.add(leaf.key());
+            if (hasValue(leaf.leaf()) && !visitor.test(leaf.key())) {
+                return;
             }
         }
         if (rows.rows() > 0 && rows.mayHaveValues(serviceNameLeaf)) {
-            keys.add(TraceTable.SERVICE_NAME);
+            var _ = visitor.test(TraceTable.SERVICE_NAME);
         }
     }
 

@@ -4,6 +4,7 @@ import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeEntries;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.tasks.Checkpoint;
 import io.tempo.core.traceql.engine.Bits;
 import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SearchStats;
@@ -14,9 +15,11 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongConsumer;
 
 /**
  * Collects the keys of attributes from any number of tables. Thread-safe.
@@ -54,6 +57,9 @@ public final class TagNames {
                     "trace:rootService",
                     "traceDuration");
 
+    /** Bounds what is held of a table's keys, which may be millions. */
+    private static final int KEYS_AT_A_TIME = 4096;
+
     private final Map<AttributeScope, Set<String>> names =
             new EnumMap<>(AttributeScope.class);
     private final QueryPlan filter;
@@ -61,6 +67,8 @@ public final class TagNames {
     private final long maxBytes;
     private long bytes;
     private boolean full;
+    private int count;
+    private LongConsumer growth = _ -> {};
 
     /**
      * @param scopes whose keys to collect
@@ -104,7 +112,13 @@ public final class TagNames {
         }
         if (SpanSelection.isKnownToBeEverything(table, filter, request)) {
             for (AttributeScope scope : names.keySet()) {
-                table.attributeKeys(scope).forEach(key -> add(scope, key));
+                table.visitAttributeKeys(
+                        scope,
+                        key -> {
+                            Checkpoint.pass(64);
+                            add(scope, key);
+                            return !isFull();
+                        });
             }
             stats.add(table.traceCount(), 0, table.bytesRead());
             return;
@@ -122,19 +136,32 @@ public final class TagNames {
 
     private void collect(TraceTable table, SpanSelection selection, AttributeScope scope) {
         Bits owners = selection.isEverything() ? null : selection.owners(scope);
+        Set<String> unknown = new LinkedHashSet<>();
+        table.visitAttributeKeys(
+                scope,
+                key -> {
+                    if (!knows(scope, key) && unknown.add(key) && unknown.size() == KEYS_AT_A_TIME) {
+                        addOccurring(table, scope, unknown, owners);
+                        unknown.clear();
+                    }
+                    return !isFull();
+                });
+        addOccurring(table, scope, unknown, owners);
+    }
+
+    /**
+     * @param owners only their keys are added; null for all
+     */
+    private void addOccurring(TraceTable table, AttributeScope scope, Set<String> keys, Bits owners) {
         if (owners != null) {
-            table.readAhead(
-                    table.attributeKeys(scope).stream()
-                            .filter(key -> !knows(scope, key))
-                            .map(key -> new TableColumn.Attribute(scope, key, true))
-                            .toList());
+            table.readAhead(keys.stream().map(key -> new TableColumn.Attribute(scope, key, true)).toList());
         }
-        for (String key : table.attributeKeys(scope)) {
+        for (String key : keys) {
             if (isFull()) {
                 return;
             }
-            if (!knows(scope, key)
-                    && (owners == null || occurs(table.attributeEntries(scope, key), owners))) {
+            Checkpoint.pass(table.spanCount());
+            if (owners == null || occurs(table.attributeEntries(scope, key), owners)) {
                 add(scope, key);
             }
         }
@@ -177,12 +204,19 @@ public final class TagNames {
             full =
                     limitPerScope > 0 && known.size() >= limitPerScope
                             || maxBytes > 0 && bytes >= maxBytes;
+            count++;
+            growth.accept(memoryBytes());
         }
+    }
+
+    /** Sets who is told {@link #memoryBytes} after each name; it may wait or throw. */
+    public synchronized void reportMemoryTo(LongConsumer heldBytes) {
+        growth = heldBytes;
     }
 
     /** Heap bytes of the names, roughly. */
     public synchronized long memoryBytes() {
-        return bytes + TagValues.ENTRY_BYTES * names.values().stream().mapToLong(Set::size).sum();
+        return bytes + (long) TagValues.ENTRY_BYTES * count;
     }
 
     /** Whether a limit is reached, so that further tables need not be looked at. */

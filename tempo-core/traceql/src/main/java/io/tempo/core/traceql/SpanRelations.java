@@ -1,5 +1,7 @@
 package io.tempo.core.traceql;
 
+import com.google.common.math.LongMath;
+
 import io.tempo.core.traceql.FieldExpression.BinaryOperation;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
@@ -91,14 +93,22 @@ public final class SpanRelations {
 
     /** A test that the duration of every matching trace passes, in nanoseconds. */
     public static LongPredicate traceDurations(Query query) {
-        return query.pipelines()
-                .map(SpanRelations::traceDurations)
-                .reduce(LongPredicate::or)
-                .orElse(_ -> true);
+        long[][] ranges =
+                query.pipelines().map(SpanRelations::traceDurations).toArray(long[][]::new);
+        return nanos -> {
+            for (long[] range : ranges) {
+                if (nanos >= range[0] && nanos <= range[1]) {
+                    return true;
+                }
+            }
+            return ranges.length == 0;
+        };
     }
 
-    private static LongPredicate traceDurations(Pipeline pipeline) {
-        LongPredicate all = _ -> true;
+    /** The least and the greatest duration that pass. */
+    private static long[] traceDurations(Pipeline pipeline) {
+        long least = Long.MIN_VALUE;
+        long most = Long.MAX_VALUE;
         if (pipeline.stages().getFirst() instanceof SpansetFilter filter) {
             for (FieldExpression condition : operands(filter.expression(), Operator.AND)) {
                 if (condition instanceof BinaryOperation test
@@ -106,11 +116,16 @@ public final class SpanRelations {
                         && test.left() instanceof IntrinsicField(Intrinsic field, _)
                         && field == Intrinsic.TRACE_DURATION
                         && test.right() instanceof Literal(Static.DurationValue(long limit), _)) {
-                    all = all.and(nanos -> test.operator().holds(Long.compare(nanos, limit)));
+                    int beyond = test.operator().holds(0) ? 0 : 1;
+                    if (test.operator().holds(1)) {
+                        least = Math.max(least, LongMath.saturatedAdd(limit, beyond));
+                    } else {
+                        most = Math.min(most, LongMath.saturatedSubtract(limit, beyond));
+                    }
                 }
             }
         }
-        return all;
+        return new long[] {least, most};
     }
 
     private static boolean relates(MetricsFunction function) {

@@ -145,6 +145,26 @@ final class EventsTest {
         assertThat(values(set.attributes())).containsExactly("exception", "4");
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '#',
+            textBlock =
+                    """
+                    { event.type = `IOError` } | select(event.attempt) # IOError 1
+                    { event.type = `Timeout` } | select(event.attempt) # Timeout 3
+                    { event.attempt > 0 } | select(event.type) # IOError 1
+                    { event:name = `log` } | select(event.type) # log
+                    { name = `child` } | select(event:name, event.type) # exception Timeout
+                    { link.n = 1 } | select(link.kind) # 1 batch
+                    """)
+    void aSearchShowsTheFieldsOfOneEvent(String query, String shown) {
+        var span = search(query).getFirst().spanSets().getFirst().spans().getFirst();
+
+        assertThat(values(span.attributes()))
+                .containsAll(List.of(shown.split(" ")))
+                .hasSize(shown.split(" ").length);
+    }
+
     @Test
     void aLaterFilterDoesNotChooseTheEvent() {
         assertThat(search("{ } | max(event.attempt) = 1 | { event.fatal }")).hasSize(1);

@@ -8,6 +8,7 @@ import io.tempo.core.counts.CountTable;
 import io.tempo.core.index.facts.ErrorFact;
 import io.tempo.core.index.facts.SpanDimensions;
 import io.tempo.core.index.facts.TraceFacts;
+import io.tempo.core.tasks.Checkpoint;
 import io.tempo.querier.facts.scan.CountedTrace;
 
 import java.util.Arrays;
@@ -63,6 +64,7 @@ final class TraceCounter {
 
     /** Counts one trace {@code weight} times, to make up for traces that are not read. */
     void add(CountedTrace trace, double weight) {
+        Checkpoint.pass(256);
         TraceFacts facts = trace.facts();
         int row = trace.row();
         if (facts.isOnlyLogged(row)) {

@@ -13,6 +13,7 @@ import io.tempo.core.memory.Reservation;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.search.AnswerTooLargeException;
+import io.tempo.core.tasks.Checkpoint;
 import io.tempo.querier.frontend.context.Explanation;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryWork;
@@ -125,7 +126,7 @@ final class QuerySession implements AutoCloseable {
     static <T> T answer(QueryContext query, Services services, Answering<T> answering)
             throws InterruptedException {
         try (QuerySession session = new QuerySession(query, services)) {
-            return session.answer(answering);
+            return Checkpoint.during(query::check, () -> session.answer(answering));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.tempo.querier.frontend;
 
+import com.google.common.collect.Iterables;
 import com.google.common.primitives.Ints;
 
 import io.tempo.core.block.BlockMeta;
@@ -207,10 +208,11 @@ final class SearchRun {
     }
 
     private Predicate<TraceId> arrived() {
-        return session.sources().stream()
-                .map(sources -> sources.since(asked.since()).traces())
-                .reduce(Predicate::or)
-                .orElseThrow();
+        List<Predicate<TraceId>> ofTenants =
+                session.sources().stream()
+                        .map(sources -> sources.since(asked.since()).traces())
+                        .toList();
+        return id -> Iterables.any(ofTenants, arrived -> arrived.test(id));
     }
 
     private void runJobs(List<PlannedJob> jobs, SearchMerger merger, TopTraces streamed)

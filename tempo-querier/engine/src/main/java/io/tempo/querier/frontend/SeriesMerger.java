@@ -6,8 +6,10 @@ import com.google.common.collect.Sets;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.columns.Bounds;
+import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.traceql.metrics.PartialSeries;
 import io.tempo.core.traceql.metrics.Series;
+import io.tempo.core.traceql.metrics.SeriesLimitException;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.frontend.index.BlockSelection;
 import io.tempo.querier.frontend.index.BlockSelector;
@@ -61,8 +63,29 @@ final class SeriesMerger implements Merger {
         this.all = task.plan().empty(session::hold);
     }
 
-    /** Asks the rollups, and scans what they cannot answer. */
+    /**
+     * Answers the query. With a limit on series, groups that exceed the memory do not fail it: it
+     * begins again with fewer of them, whose values are still exact.
+     */
     MetricsAnswer answer(PartialAnswers<MetricsAnswer> partial) throws InterruptedException {
+        while (true) {
+            try {
+                return count(partial);
+            } catch (SeriesLimitException | AnswerTooLargeException e) {
+                if (maxSeries == 0 || !task.plan().canHaveFewerGroups()) {
+                    throw e;
+                }
+                session.ranAgain("the series exceeded the memory");
+                task = new SeriesTask(task.query(), task.plan().request().withFewerGroups());
+                all = task.plan().empty(session::hold);
+                sample = Optional.empty();
+                warningsOfSample.clear();
+            }
+        }
+    }
+
+    /** Asks the rollups, and scans what they cannot answer. */
+    private MetricsAnswer count(PartialAnswers<MetricsAnswer> partial) throws InterruptedException {
 
         BlockSelection selection = session.selector().all(session.blocks(), task);
         Predicate<BlockMeta> answered = addRollups(selection);
@@ -98,7 +121,7 @@ final class SeriesMerger implements Merger {
             if (withJoins.isEmpty()) {
                 session.ranAgain("rollups have added up fragments of split traces");
                 all = task.plan().empty(session::hold);
-                return answer(partial);
+                return count(partial);
             }
             jobs = withJoins.get();
         }
@@ -108,7 +131,7 @@ final class SeriesMerger implements Merger {
             session.ranAgain("the sample had too few traces of one side");
             task = new SeriesTask(task.query(), task.plan().request(), all.rareSides());
             all = task.plan().empty(session::hold);
-            return answer(partial);
+            return count(partial);
         }
         // Only the results tell whether compare() has sampled.
         session.planning().report(all.hasSampledSides() ? plan.withSampledSpans() : plan);
@@ -210,8 +233,9 @@ final class SeriesMerger implements Merger {
 
     private MetricsAnswer finish(int fromInterval) {
         List<Series> series = task.plan().finish(all);
-        boolean truncated = maxSeries > 0 && series.size() >= maxSeries;
-        List<Series> shown = truncated ? List.copyOf(series.subList(0, maxSeries)) : series;
+        boolean isFull = maxSeries > 0 && series.size() >= maxSeries;
+        boolean truncated = isFull || task.plan().request().groupHalvings() > 0;
+        List<Series> shown = isFull ? List.copyOf(series.subList(0, maxSeries)) : series;
         long samples = shown.stream().mapToLong(Series::sampleCount).sum();
         session.hold(all.memoryBytes() + samples * Series.SAMPLE_BYTES);
         return new MetricsAnswer(

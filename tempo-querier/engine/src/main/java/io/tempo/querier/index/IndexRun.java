@@ -105,9 +105,10 @@ public final class IndexRun {
                 yield Optional.empty();
             }
             case IndexQuery.Rollups rollups -> Optional.of(rollups(rollups, selection));
-            case IndexQuery.Tags tags -> Optional.of(IndexedTags.collect(selection, tags.task()));
+            case IndexQuery.Tags tags ->
+                    Optional.of(IndexedTags.collect(selection, tags.task(), found::force));
             case IndexQuery.OtherTags others -> {
-                IndexedTags.excludeKnown(selection, others.task(), others.known());
+                IndexedTags.excludeKnown(selection, others.task(), others.known(), found::force);
                 yield Optional.empty();
             }
         };

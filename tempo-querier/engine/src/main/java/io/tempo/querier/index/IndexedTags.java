@@ -11,6 +11,7 @@ import io.tempo.querier.job.TagValuesTask;
 import io.tempo.querier.job.Task;
 
 import java.util.BitSet;
+import java.util.function.LongConsumer;
 
 /**
  * Takes tag names and values from the summaries in index files. A summary lists the tags of each
@@ -24,17 +25,19 @@ final class IndexedTags {
     private IndexedTags() {}
 
     /** Returns the tags that indexes have, and takes those row groups out of the selection. */
-    static Answer collect(FileSelection selection, Task.OfTables<?> task)
+    static Answer collect(FileSelection selection, Task.OfTables<?> task, LongConsumer heldBytes)
             throws InterruptedException {
         selection.exclude(task.condition());
         if (task instanceof TagNamesTask ofNames) {
             TagNames names = ofNames.collector();
+            names.reportMemoryTo(heldBytes);
             collect(selection, ofNames.filter(), (search, some) -> search.collect(some, names));
             selection.noteLostTags(IndexSearch::withLostNames);
             return new Answer.Names(names.names());
         }
         TagValuesTask ofValues = (TagValuesTask) task;
         TagValues values = ofValues.collector();
+        values.reportMemoryTo(heldBytes);
         collect(selection, ofValues.filter(), (search, some) -> search.collect(some, values));
         selection.noteLostTags((search, some) -> search.withLostValues(some, values));
         return new Answer.Values(values.values());
@@ -56,14 +59,17 @@ final class IndexedTags {
     }
 
     /** Takes the row groups out of the selection that have only known tags. */
-    static void excludeKnown(FileSelection selection, Task.OfTables<?> task, Answer known)
+    static void excludeKnown(
+            FileSelection selection, Task.OfTables<?> task, Answer known, LongConsumer heldBytes)
             throws InterruptedException {
         if (task instanceof TagNamesTask ofNames) {
             TagNames names = ofNames.collector();
+            names.reportMemoryTo(heldBytes);
             names.addAll(((Answer.Names) known).names());
             selection.narrow(null, (search, some) -> search.withOtherThan(some, names));
         } else {
             TagValues values = ((TagValuesTask) task).collector();
+            values.reportMemoryTo(heldBytes);
             values.addAll(((Answer.Values) known).values());
             selection.narrow(null, (search, some) -> search.withOtherThan(some, values));
         }

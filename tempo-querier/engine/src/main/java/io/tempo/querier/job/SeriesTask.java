@@ -130,7 +130,7 @@ public boolean isOfSubset() { return subset < 1; }
     public TaskKey key() {
         MetricsRequest request = plan.request();
         long step = request.instant() ? 0 : request.axis().stepNanos();
-        return TaskKey.of("series", query, step, request.maxExemplars(), wholeSides);
+        return TaskKey.of("series", query, step, request.maxExemplars(), wholeSides, request.groupHalvings());
     }
 
     /** A row group's part of the sample, by its part of the time range. */

@@ -53,6 +53,7 @@ public record TagNamesTask(
     @Override
     public TableVisitor<Answer.Names> begin(JobControl control, Supplier<TraceIds> skipped) {
         TagNames names = collector();
+        names.reportMemoryTo(control::hold);
         SearchRequest request = new SearchRequest(startNanos, endNanos, 0, control::isCancelled);
         return new TableVisitor<>() {
             @Override
@@ -63,7 +64,6 @@ public record TagNamesTask(
             @Override
             public void visit(TraceTable table, SearchStats stats) {
                 names.collect(table, request, stats);
-                control.hold(names.memoryBytes());
             }
 
             @Override

@@ -44,7 +44,7 @@ final class CopyFilesTest {
     private static final String HEAT_MAP =
             "{ nestedSetLeft = 1 || (nestedSetLeft = 2 && trace:rootName = `` && trace:rootService"
                     + " = ``) } | histogram_over_time(trace:duration) by (trace:outcome) with"
-                    + " (zeros=true";
+                    + " (exemplars=true";
 
     private static final List<String> EXCEPTIONS =
             List.of(

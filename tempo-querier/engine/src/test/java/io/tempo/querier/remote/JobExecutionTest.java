@@ -15,6 +15,7 @@ import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.frontend.FrontendKit;
@@ -219,5 +220,18 @@ final class JobExecutionTest {
     void whatIsTheFaultOfTheJobFailsEverywhere() {
         assertThat(failure(JOB, new IllegalStateException("a bug")))
                 .isEqualTo(JobFailureKind.INTERNAL);
+    }
+
+    @Test
+    void aHistogramAsksThePreviousReleaseForItsZeros() {
+        SeriesTask task =
+                new SeriesTask(
+                        "{ } | histogram_over_time(duration) with (zeros=false)",
+                        new MetricsRequest(TimeAxis.instant(1, 10), true, 0, 1 << 20));
+        Job job = new Job.Scan(TenantId.SINGLE_TENANT, task, new Scope.Places(List.of(), List.of()));
+
+        String sent = JobCodec.encode(job).getSeries().getQuery();
+
+        assertThat(TraceQl.parseAndValidate(sent).hints().findBoolean("zeros")).contains(true);
     }
 }

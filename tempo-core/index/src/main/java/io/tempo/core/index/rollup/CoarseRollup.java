@@ -250,7 +250,7 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
          * ranges.
          */
         private void writeExemplars(RollupSection section, PageOutput out) throws IOException {
-            record Key(int group, long quarter, boolean isInHistograms) {}
+            record Key(int group, long quarter) {}
             Map<Key, Candidate> best = new HashMap<>();
             long seconds = ExemplarSlots.QUARTER_NANOS / Layer.SECOND_NANOS;
             for (Input input : inputs) {
@@ -262,10 +262,7 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
                 for (Candidate own : Candidate.decode(in, 0, input.numbers.size())) {
                     Candidate span = own.in(input.numbers.get(own.group()));
                     best.merge(
-                            new Key(
-                                    span.group(),
-                                    Candidate.quarter(span.startNanos()),
-                                    span.durationNanos() >= 2),
+                            new Key(span.group(), Candidate.quarter(span.startNanos())),
                             span,
                             BinaryOperator.minBy(Candidate.BEST_FIRST));
                 }

@@ -84,7 +84,7 @@ final class Periods {
             seconds = SECONDS.get(SECONDS.indexOf(seconds) + 1);
             replace(UnaryOperator.identity());
         }
-        Cell cell = cell(group, startNanos, durationNanos);
+        Cell cell = cell(group, startNanos);
         cell.totals.add(durationNanos);
         return cell;
     }
@@ -99,7 +99,7 @@ final class Periods {
         table = new Cell[table.length];
         for (Cell old : before) {
             Candidate span = change.apply(old.best);
-            Cell cell = cell(span.group(), span.startNanos(), span.durationNanos());
+            Cell cell = cell(span.group(), span.startNanos());
             cell.totals.add(old.totals);
             if (cell.best == null || Candidate.BEST_FIRST.compare(span, cell.best) < 0) {
                 cell.setBest(span);
@@ -107,11 +107,8 @@ final class Periods {
         }
     }
 
-    private Cell cell(int group, long startNanos, long durationNanos) {
-        // Histograms omit durations below 2 ns, so these spans get a separate candidate.
-        long key =
-                2 * ((startNanos - 1) / (seconds * Layer.SECOND_NANOS))
-                        + (durationNanos < 2 ? 1 : 0);
+    private Cell cell(int group, long startNanos) {
+        long key = (startNanos - 1) / (seconds * Layer.SECOND_NANOS);
         Cell cell = table[SeededHash.of(group, key) & (table.length - 1)];
         while (cell != null && (cell.group != group || cell.key != key)) {
             cell = cell.next;

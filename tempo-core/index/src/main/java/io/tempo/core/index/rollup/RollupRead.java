@@ -159,7 +159,6 @@ final class RollupRead {
         boolean inLastQuarter = timeline.overlaps(lastQuarter * ExemplarSlots.QUARTER_NANOS, end);
         long periodNanos = 0;
         boolean missesLast = false;
-        boolean histogram = query.precision().equals(Optional.of(Precision.POWERS_OF_TWO));
         for (Map.Entry<RollupSection, Integer> entry : needed.entrySet()) {
             if (!(entry.getKey() instanceof RollupSection.OfExemplars(RollupView _, int tier))) {
                 continue;
@@ -169,7 +168,7 @@ final class RollupRead {
                     Math.max(periodNanos, in.readVarint(Integer.MAX_VALUE) * Layer.SECOND_NANOS);
             for (Candidate span :
                     Candidate.decode(in, groups.start(tier), groups.start(tier + 1))) {
-                if (!selected.get(span.group()) || (histogram && span.durationNanos() < 2)) {
+                if (!selected.get(span.group())) {
                     continue;
                 }
                 if (span.startNanos() <= end) {
@@ -243,7 +242,7 @@ final class RollupRead {
                 lastCell = Math.max(in.cell, intervalEnd / cellNanos - 1);
             }
             double nanos = layer.precision.nanos(in.bin);
-            if (interval >= 0 && series.counts(nanos)) {
+            if (interval >= 0) {
                 target = target < 0 ? seriesOfGroup.applyAsInt(group) : target;
                 series.add(target, interval, nanos, in.count, weight(group));
             }

@@ -5,7 +5,6 @@ import com.google.re2j.Pattern;
 import io.tempo.core.regex.Regexes;
 import io.tempo.core.regex.RequiredText;
 
-import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -35,7 +34,6 @@ final class CompiledRegexes {
         RequiredText required = RequiredText.of(pattern);
         return (bytes, offset, length) ->
                 required.mayMatch(bytes, offset, offset + length)
-                        && regex.matcher(Arrays.copyOfRange(bytes, offset, offset + length))
-                                .matches();
+                        && Regexes.matches(regex, bytes, offset, length);
     }
 }

@@ -3,6 +3,7 @@ package io.tempo.core.traceql.engine;
 import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.ValueType;
+import io.tempo.core.traceql.FieldExpression.Field;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +35,20 @@ final class DisplayReader {
 
     String key() {
         return shown.key();
+    }
+
+    /** The level of its field. */
+    Level level() {
+        return own.column.level();
+    }
+
+    Field field() {
+        return shown.field();
+    }
+
+    /** The value to show of one event or link, or null. */
+    Value readChild(int child) {
+        return own.read(child);
     }
 
     /** The value to show, or null. */

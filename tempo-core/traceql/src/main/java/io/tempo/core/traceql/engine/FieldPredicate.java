@@ -2,6 +2,7 @@ package io.tempo.core.traceql.engine;
 
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.tasks.Checkpoint;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.Operator;
 import io.tempo.core.traceql.Static;
@@ -53,7 +54,7 @@ final class FieldPredicate extends Predicate {
     }
 
     private void retain(Bits spans, FieldTest what) {
-        context.checkCancelled();
+        context.checkCancelled(Checkpoint.STEPS);
         if (spans.isEmpty()) {
             return;
         }

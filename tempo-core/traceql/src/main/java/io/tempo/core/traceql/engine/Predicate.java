@@ -1,5 +1,6 @@
 package io.tempo.core.traceql.engine;
 
+import io.tempo.core.tasks.Checkpoint;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.SearchWords;
 
@@ -233,7 +234,11 @@ abstract class Predicate {
             }
             Cursor at = new Cursor();
             Cell cell = new Cell();
+            int tested = 0;
             for (int s = spans.next(0); s < spans.size(); s = spans.next(s + 1)) {
+                if ((++tested & 63) == 0) {
+                    Checkpoint.pass(Checkpoint.STEPS);
+                }
                 at.span = s;
                 node.evaluate(at, cell);
                 if (onlyTrue ? !cell.isTrue() : cell.type != Type.BOOL) {

@@ -33,12 +33,12 @@ public abstract class SpanNumbers {
     }
 
     /**
-     * Reads the buckets of a histogram that ints and durations in nanoseconds belong to: bucket
+     * Reads the buckets of a histogram that numbers, and durations in nanoseconds, belong to: bucket
      * {@code e} holds what is above 2<sup>e-1</sup> and at most 2<sup>e</sup>.
      *
      * @param count how many of {@code spans}
-     * @param exponents where they go; 0 for values below 2; -1 for floats, and where a span has
-     *     no number
+     * @param exponents where they go; 0 for all values up to 1, and 63 for all above 2<sup>62</sup>;
+     *     -1 where a span has no number
      */
     public abstract void loadExponents(int[] spans, int count, int[] exponents);
 
@@ -93,6 +93,13 @@ public abstract class SpanNumbers {
 
     private static int exponent(long value) {
         return value < 2 ? 0 : Long.SIZE - Long.numberOfLeadingZeros(value - 1);
+    }
+
+    /** The bucket of a value, as {@link #loadExponents} gives it. */
+    public static int exponentOfFloat(double value) {
+        return Double.isNaN(value)
+                ? -1
+                : Math.min(Long.SIZE - 1, Math.getExponent(Math.nextDown(Math.max(1, value))) + 1);
     }
 
     private static final class Nothing extends SpanNumbers {
@@ -181,7 +188,12 @@ public abstract class SpanNumbers {
         public void loadExponents(int[] spans, int count, int[] exponents) {
             for (int i = 0; i < count; i++) {
                 find(spans[i]);
-                exponents[i] = type == ValueType.INT ? exponent(bits) : -1;
+                exponents[i] =
+                        switch (type) {
+                            case ValueType.INT -> exponent(bits);
+                            case ValueType.DOUBLE -> exponentOfFloat(Double.longBitsToDouble(bits));
+                            default -> -1;
+                        };
             }
         }
 
@@ -232,7 +244,7 @@ public abstract class SpanNumbers {
                 exponents[i] =
                         cell.type == Type.INT || cell.type == Type.DURATION
                                 ? exponent(cell.bits)
-                                : -1;
+                                : cell.type == Type.FLOAT ? exponentOfFloat(cell.number()) : -1;
             }
         }
     }

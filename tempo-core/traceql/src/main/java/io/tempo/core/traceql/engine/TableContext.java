@@ -10,6 +10,7 @@ import io.tempo.core.columns.TraceTable.NumberField;
 import io.tempo.core.columns.TraceTable.StringColumn;
 import io.tempo.core.names.OperationNamer;
 import io.tempo.core.names.ServiceNamer;
+import io.tempo.core.tasks.Checkpoint;
 import io.tempo.core.traceql.FieldExpression;
 import io.tempo.core.traceql.LogRecordConditions;
 import io.tempo.core.traceql.SearchWords;
@@ -50,9 +51,11 @@ final class TableContext {
     }
 
     /**
+     * @param steps of the work that follows, as for {@link Checkpoint#pass}
      * @throws CancellationException if nobody waits for the answer any more
      */
-    void checkCancelled() {
+    void checkCancelled(long steps) {
+        Checkpoint.pass(steps);
         if (cancelled.getAsBoolean()) {
             throw new CancellationException("the query was cancelled");
         }

@@ -27,6 +27,7 @@ public final class TableEvaluation {
     private final Bits candidates;
     private final Map<Field, FieldSource> sources = new HashMap<>();
     private List<DisplayReader> readers;
+    private final Map<Level, ShownChildren> children = new HashMap<>();
 
     TableEvaluation(
             TableContext context,
@@ -88,7 +89,7 @@ public final class TableEvaluation {
         if (start[trace] == start[trace + 1] || !candidates.any(start[trace], start[trace + 1])) {
             return List.of();
         }
-        context.checkCancelled();
+        context.checkCancelled(64L * (start[trace + 1] - start[trace]));
         return pipeline.apply(List.of(SpanSet.range(start[trace], start[trace + 1])));
     }
 
@@ -118,7 +119,7 @@ public final class TableEvaluation {
             String key = field == null ? null : DisplayedFields.key(field);
             if (key != null && attributes.stream().noneMatch(a -> a.getKey().equals(key))) {
                 DisplayedFields.Shown shown = new DisplayedFields.Shown(field, key, null);
-                Value value = new DisplayReader(context, shown).read(span);
+                Value value = withMostWords(new DisplayReader(context, shown), words, span);
                 if (value != null) {
                     AnyValue whole = value.toAnyValue();
                     AnyValue part = excerpt == 0 ? whole : Excerpts.of(whole, words, excerpt);
@@ -129,8 +130,42 @@ public final class TableEvaluation {
         return attributes;
     }
 
-    private static void show(DisplayReader reader, int span, List<KeyValue> attributes) {
-        Value value = reader.read(span);
+    /** Of several events or links with the field, the one whose text has the most words is shown. */
+    private Value withMostWords(DisplayReader reader, SearchWords words, int span) {
+        Value best = reader.read(span);
+        if (!hasChildren(reader)) {
+            return best;
+        }
+        int[] starts = context.starts(reader.level());
+        int most = 0;
+        for (int child = starts[span]; child < starts[span + 1]; child++) {
+            Value value = reader.readChild(child);
+            byte[] text = value == null ? new byte[0] : value.toAnyValue().getStringValueBytes().toByteArray();
+            int found = Long.bitCount(words.inText(text, 0, text.length));
+            if (found > most) {
+                most = found;
+                best = value;
+            }
+        }
+        return best;
+    }
+
+    private static boolean hasChildren(DisplayReader reader) {
+        return reader.level() == Level.EVENT || reader.level() == Level.LINK;
+    }
+
+    private ShownChildren childrenOf(DisplayReader reader) {
+        return children.computeIfAbsent(
+                reader.level(),
+                level ->
+                        new ShownChildren(
+                                context.starts(level),
+                                readers.stream().filter(other -> other.level() == level).toList(),
+                                MatchedParts.ofChildren(context, reader.field(), stages)));
+    }
+
+    private void show(DisplayReader reader, int span, List<KeyValue> attributes) {
+        Value value = hasChildren(reader) ? childrenOf(reader).read(reader, span) : reader.read(span);
         if (value != null) {
             attributes.add(
                     KeyValue.newBuilder().setKey(reader.key()).setValue(value.toAnyValue()).build());

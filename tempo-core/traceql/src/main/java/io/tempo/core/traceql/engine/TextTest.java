@@ -1,6 +1,7 @@
 package io.tempo.core.traceql.engine;
 
 import io.tempo.core.otlp.AttributeValue;
+import io.tempo.core.tasks.Checkpoint;
 import io.tempo.core.traceql.Operator;
 
 import java.nio.charset.StandardCharsets;
@@ -36,6 +37,7 @@ interface TextTest {
     /** This test on the JSON text of an encoded AnyValue. A value that was never set fails. */
     default TextTest onJson() {
         return (bytes, offset, length) -> {
+            Checkpoint.pass(length);
             byte[] json = AttributeValue.text(bytes, offset, length).getBytes(StandardCharsets.UTF_8);
             return length > 0 && test(json, 0, json.length);
         };
@@ -43,11 +45,5 @@ interface TextTest {
 
     default TextTest negate() {
         return (bytes, offset, length) -> !test(bytes, offset, length);
-    }
-
-    /** Whether this or the other holds. */
-    default TextTest or(TextTest other) {
-        return (bytes, offset, length) ->
-                test(bytes, offset, length) || other.test(bytes, offset, length);
     }
 }

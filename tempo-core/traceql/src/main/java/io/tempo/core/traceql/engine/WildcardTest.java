@@ -1,5 +1,7 @@
 package io.tempo.core.traceql.engine;
 
+import io.tempo.core.tasks.Checkpoint;
+
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -15,6 +17,9 @@ import java.util.List;
 final class WildcardTest implements TextTest {
 
     private static final int NO_GAP = -1;
+
+    /** The search for a longer piece may cost much more than a pass over the text. */
+    private static final int LONG_PIECE = 64;
 
     /** Plain text, in order; never empty. */
     private final byte[][] pieces;
@@ -40,26 +45,31 @@ final class WildcardTest implements TextTest {
                 && rest.indexOf(')') == rest.length() - 1) {
             rest = rest.substring(rest.startsWith("(?:") ? 3 : 1, rest.length() - 1);
         }
-        TextTest result = null;
+        List<byte[]> values = new ArrayList<>();
+        List<TextTest> tests = new ArrayList<>();
         int from = 0;
         while (true) {
             int bar = rest.indexOf('|', from);
             if (bar > 0 && rest.charAt(bar - 1) == '\\') {
                 return null;
             }
-            TextTest one = ofSequence(rest.substring(from, bar < 0 ? rest.length() : bar));
+            WildcardTest one = ofSequence(rest.substring(from, bar < 0 ? rest.length() : bar));
             if (one == null) {
                 return null;
             }
-            result = result == null ? one : result.or(one);
+            if (one.pieces.length == 1 && one.gaps[0] == NO_GAP && one.gaps[1] == NO_GAP) {
+                values.add(one.pieces[0]);
+            } else {
+                tests.add(one);
+            }
             if (bar < 0) {
-                return result;
+                return Alternatives.of(values, tests);
             }
             from = bar + 1;
         }
     }
 
-    private static TextTest ofSequence(String pattern) {
+    private static WildcardTest ofSequence(String pattern) {
         List<byte[]> pieces = new ArrayList<>();
         List<Integer> gaps = new ArrayList<>();
         StringBuilder piece = new StringBuilder();
@@ -105,9 +115,6 @@ final class WildcardTest implements TextTest {
             gap = NO_GAP;
         }
         gaps.add(gap);
-        if (pieces.size() == 1 && gaps.get(0) == NO_GAP && gaps.get(1) == NO_GAP) {
-            return TextTest.equal(pieces.get(0));
-        }
         return new WildcardTest(
                 pieces.toArray(byte[][]::new), gaps.stream().mapToInt(Integer::intValue).toArray());
     }
@@ -157,8 +164,13 @@ final class WildcardTest implements TextTest {
         byte first = piece[0];
         int last = end - piece.length;
         for (int i = from; i <= last; i++) {
-            if (bytes[i] == first && matchesAt(bytes, i, end, piece)) {
-                return i;
+            if (bytes[i] == first) {
+                if (matchesAt(bytes, i, end, piece)) {
+                    return i;
+                }
+                if (piece.length > LONG_PIECE) {
+                    Checkpoint.pass(piece.length);
+                }
             }
         }
         return -1;

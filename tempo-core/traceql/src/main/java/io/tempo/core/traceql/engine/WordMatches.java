@@ -9,6 +9,7 @@ import io.tempo.core.columns.TraceTable.StringField;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.otlp.AttributeValue;
+import io.tempo.core.tasks.Checkpoint;
 import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
@@ -168,7 +169,7 @@ final class WordMatches {
         AttributeScope stored = scope.stored().orElseThrow();
         // Sorted, so that results show the same field wherever the trace is stored.
         for (String key : table.attributeKeys(stored).stream().sorted().toList()) {
-            context.checkCancelled();
+            context.checkCancelled(hits.owners);
             AttributeEntries entries = table.attributeEntries(stored, key);
             if (entries == null) {
                 continue;
@@ -216,6 +217,7 @@ final class WordMatches {
         byte[] json =
                 AttributeValue.text(encoded.bytes(), encoded.offset(id), encoded.length(id))
                         .getBytes(StandardCharsets.UTF_8);
+        Checkpoint.pass(8L * json.length);
         return words.inText(json, 0, json.length);
     }
 
@@ -234,6 +236,7 @@ final class WordMatches {
     private long inString(int id) {
         if (!tested.get(id)) {
             tested.set(id);
+            Checkpoint.pass(8L * dictionary.length(id));
             wordsOfString[id] =
                     words.inText(dictionary.bytes(), dictionary.offset(id), dictionary.length(id));
         }

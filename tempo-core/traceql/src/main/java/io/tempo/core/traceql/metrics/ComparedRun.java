@@ -4,6 +4,7 @@ import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeEntries;
 import io.tempo.core.model.AttributeScope;
+import io.tempo.core.tasks.Checkpoint;
 import io.tempo.core.traceql.FieldExpression.Attribute;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.FieldExpression.IntrinsicField;
@@ -178,6 +179,7 @@ final class ComparedRun {
     }
 
     private void checkCancelled() {
+        Checkpoint.pass(Checkpoint.STEPS);
         if (cancelled.getAsBoolean()) {
             throw new CancellationException("the query was cancelled");
         }

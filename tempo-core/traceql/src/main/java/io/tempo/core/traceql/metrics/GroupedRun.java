@@ -14,6 +14,7 @@ import io.tempo.core.traceql.engine.TableEvaluation;
 import io.tempo.core.traceql.engine.Value;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
@@ -39,6 +40,14 @@ final class GroupedRun {
     private final SpanWeights adjusted;
     private boolean any;
 
+    /** If only some groups are counted, their keys; otherwise null. */
+    private final List<SeriesKey> someKeys;
+
+    /** By the number in {@link #groups}, the place in {@link #someKeys}, or -1. */
+    private int[] places = {};
+
+    private int placed;
+
     /** Spans that were added; null where nobody wants exemplars. */
     private final Bits counted;
 
@@ -59,6 +68,7 @@ final class GroupedRun {
         this.accumulator = accumulator;
         this.numbers = function.argument().map(evaluation::numbers).orElse(null);
         this.groups = new GroupIds(evaluation, function.by());
+        this.someKeys = unit.request().groupHalvings() > 0 ? new ArrayList<>() : null;
         this.adjusted = unit.extrapolated() ? new SpanWeights(table) : null;
         this.counted = unit.exemplars() > 0 ? Bits.none(table.spanCount()) : null;
     }
@@ -74,6 +84,9 @@ final class GroupedRun {
 
     /** The groups, by number. */
     List<SeriesKey> keys() {
+        if (someKeys != null) {
+            return someKeys;
+        }
         List<SeriesKey> keys = new ArrayList<>();
         for (int g = 0; any && g < groups.size(); g++) {
             keys.add(groups.key(g));
@@ -94,7 +107,7 @@ final class GroupedRun {
                     batch.retainValues();
                 } else {
                     numbers.loadExponents(batch.spans, batch.count, batch.exponents);
-                    batch.retainExponents(unit.countsZeros() ? 0 : 1);
+                    batch.retainExponents();
                 }
             }
         }
@@ -102,8 +115,11 @@ final class GroupedRun {
             return;
         }
         any = true;
-        groups.load(batch.spans, batch.count, batch.groups);
-        accumulator.grow(groups.size());
+        loadGroups(batch.spans, batch.count, batch.groups);
+        if (someKeys != null) {
+            batch.retainGroups();
+        }
+        accumulator.grow(someKeys == null ? groups.size() : someKeys.size());
         if (adjusted != null) {
             batch.weigh(adjusted);
         }
@@ -112,6 +128,24 @@ final class GroupedRun {
             for (int i = 0; i < batch.count; i++) {
                 counted.set(batch.spans[i]);
             }
+        }
+    }
+
+    /** As {@link GroupIds#load}; -1 for a group that is not counted. */
+    private void loadGroups(int[] spans, int count, int[] found) {
+        groups.load(spans, count, found);
+        if (someKeys == null) {
+            return;
+        }
+        if (places.length < groups.size()) {
+            places = Arrays.copyOf(places, 2 * groups.size());
+        }
+        for (; placed < groups.size(); placed++) {
+            SeriesKey key = groups.key(placed);
+            places[placed] = unit.counts(key) && someKeys.add(key) ? someKeys.size() - 1 : -1;
+        }
+        for (int i = 0; i < count; i++) {
+            found[i] = places[found[i]];
         }
     }
 
@@ -134,7 +168,7 @@ final class GroupedRun {
                 (traceId, span) -> {
                     if (exemplars.mayEnter(traceId, starts[span])) {
                         one[0] = span;
-                        groups.load(one, 1, group);
+                        loadGroups(one, 1, group);
                         Exemplar exemplar =
                                 new Exemplar(labels(traceId, shown, span), value(one), starts[span]);
                         exemplars.add(

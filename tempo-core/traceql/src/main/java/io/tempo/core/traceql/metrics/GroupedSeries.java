@@ -6,6 +6,7 @@ import com.google.protobuf.CodedOutputStream;
 import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.TraceId;
+import io.tempo.core.tasks.Checkpoint;
 import io.tempo.core.traceql.MetricsFunction;
 import io.tempo.core.traceql.MetricsFunctionName;
 import io.tempo.core.traceql.engine.TableEvaluation;
@@ -80,7 +81,10 @@ final class GroupedSeries extends UnitSeries {
     void add(UnitSeries other) {
         GroupedSeries theirs = (GroupedSeries) other;
         for (int g = 0; g < theirs.keys.size(); g++) {
-            accumulator.add(groupOf(theirs.keys.get(g)), theirs.accumulator, g);
+            // A process of release 0.12 sends all groups.
+            if (unit.counts(theirs.keys.get(g))) {
+                accumulator.add(groupOf(theirs.keys.get(g)), theirs.accumulator, g);
+            }
         }
         addExemplars(theirs);
     }
@@ -88,7 +92,9 @@ final class GroupedSeries extends UnitSeries {
     /** As {@link PartialSeries#subtract}. */
     void subtract(GroupedSeries theirs) {
         for (int g = 0; g < theirs.keys.size(); g++) {
-            accumulator.subtract(groupOf(theirs.keys.get(g)), theirs.accumulator, g);
+            if (unit.counts(theirs.keys.get(g))) {
+                accumulator.subtract(groupOf(theirs.keys.get(g)), theirs.accumulator, g);
+            }
         }
     }
 
@@ -121,6 +127,7 @@ final class GroupedSeries extends UnitSeries {
         GroupedFinish finish = new GroupedFinish(function, unit.axis());
         Map<SeriesKey, List<ExemplarSet.Candidate>> chosen = exemplars.byGroup();
         for (int g = 0; g < keys.size(); g++) {
+            Checkpoint.pass(unit.axis().intervals());
             finish.add(keys.get(g), accumulator, g, chosen.getOrDefault(keys.get(g), List.of()));
         }
         return finish.series();

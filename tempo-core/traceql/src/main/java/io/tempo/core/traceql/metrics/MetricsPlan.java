@@ -106,6 +106,12 @@ public final class MetricsPlan {
         return units.stream().anyMatch(unit -> unit.function() instanceof MetricsFunction.Compare);
     }
 
+    /** Whether {@link MetricsRequest#withFewerGroups} would need less memory. */
+    public boolean canHaveFewerGroups() {
+        return request.groupHalvings() < MetricsRequest.MAX_HALVINGS
+                && units.stream().anyMatch(unit -> unit.function() instanceof MetricsFunction.OverTime over && !over.by().isEmpty());
+    }
+
     /** Whether {@code compare} has a time range for its selection that overlaps these unix nanoseconds. */
     public boolean selectsTime(long fromNanos, long toNanos) {
         return units.stream()

@@ -24,7 +24,6 @@ import java.util.Set;
  *
  * @param fields what the query reads of a span, for exemplars
  * @param extrapolated whether spans count for those left out when they were recorded
- * @param countsZeros whether histograms have a bucket for values below 2
  * @param exemplars how many there may be at most
  */
 record MetricsUnit(
@@ -33,7 +32,6 @@ record MetricsUnit(
         List<Field> fields,
         Sampling sampling,
         boolean extrapolated,
-        boolean countsZeros,
         int exemplars,
         MetricsRequest request) {
 
@@ -61,13 +59,18 @@ record MetricsUnit(
                 new ArrayList<>(fields),
                 Sampling.of(hints, pipeline, function),
                 hints.findBoolean("extrapolate").orElse(false),
-                hints.findBoolean("zeros").orElse(false),
                 hasExemplars ? exemplars : 0,
                 request);
     }
 
     TimeAxis axis() {
         return request.axis();
+    }
+
+    /** Whether a group is counted; see {@link MetricsRequest#groupHalvings}. */
+    boolean counts(SeriesKey group) {
+        return request.groupHalvings() == 0
+                || Long.numberOfLeadingZeros(group.stableHash()) >= request.groupHalvings();
     }
 
     /** For each span a time in its interval; the exact start if exemplars may show it. */

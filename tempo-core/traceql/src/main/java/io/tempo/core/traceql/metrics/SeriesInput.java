@@ -1,7 +1,9 @@
 package io.tempo.core.traceql.metrics;
 
 import io.tempo.core.columns.TraceTable;
+import io.tempo.core.tasks.Checkpoint;
 import io.tempo.core.traceql.FieldExpression.Field;
+import io.tempo.core.traceql.engine.SpanNumbers;
 import io.tempo.core.traceql.engine.TableEvaluation;
 
 import java.util.List;
@@ -26,13 +28,9 @@ public final class SeriesInput {
         accumulator.beginTable(expectedCounts);
     }
 
-    /** Whether spans of a duration count at all: by default histograms leave out values below 2. */
-    public boolean counts(double nanos) {
-        return nanos >= 2 || unit.countsZeros() || !(accumulator instanceof Buckets);
-    }
-
     /**
      * Maps the rows of a table to groups. A group appears in the answer once it has been asked for.
+     * Rows of groups that are not counted get -1, and adding to that group does nothing.
      *
      * @param by the fields of that table that stand for the query's grouping
      */
@@ -45,20 +43,23 @@ public final class SeriesInput {
             row[0] = wanted;
             ids.load(row, 1, id);
             if (known[id[0]] == 0) {
-                known[id[0]] = series.groupOf(ids.key(id[0])) + 1;
+                SeriesKey key = ids.key(id[0]);
+                known[id[0]] = unit.counts(key) ? series.groupOf(key) + 2 : 1;
             }
-            return known[id[0]] - 1;
+            return known[id[0]] - 2;
         };
     }
 
     /**
      * Adds spans to a rate, count, histogram or quantile.
      *
-     * @param nanos any duration that {@linkplain #counts counts} and is in the same bucket as
-     *     theirs
+     * @param nanos any duration that is in the same bucket as theirs
      * @param weight of each span
      */
     public void add(int group, int interval, double nanos, long spans, double weight) {
+        if (group < 0) {
+            return;
+        }
         if (batch.count == SpanBatch.CAPACITY) {
             flush();
         }
@@ -66,7 +67,7 @@ public final class SeriesInput {
         batch.groups[at] = group;
         batch.intervals[at] = interval;
         batch.values[at] = nanos;
-        batch.exponents[at] = Math.getExponent(Math.nextDown(Math.max(1, nanos))) + 1;
+        batch.exponents[at] = SpanNumbers.exponentOfFloat(nanos);
         // A scan rounds the weight of each span to what a sketch can count.
         batch.weights[at] =
                 (double) spans
@@ -88,7 +89,7 @@ public final class SeriesInput {
             double lost,
             double min,
             double max) {
-        if (accumulator instanceof Sums sums) {
+        if (accumulator instanceof Sums sums && group >= 0) {
             sums.addTotal(group, interval, sum, lost, spans);
         } else {
             add(group, interval, min, 1, 1);
@@ -113,6 +114,7 @@ public final class SeriesInput {
     }
 
     private void flush() {
+        Checkpoint.pass(Checkpoint.STEPS);
         accumulator.add(batch);
         batch.count = 0;
     }

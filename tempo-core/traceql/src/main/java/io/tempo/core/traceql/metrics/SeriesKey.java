@@ -1,5 +1,6 @@
 package io.tempo.core.traceql.metrics;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 
@@ -52,6 +53,18 @@ final class SeriesKey {
 
     int size() {
         return values.length;
+    }
+
+    /**
+     * A hash that is the same in every process, and in any order of the values, so that both sides
+     * of an operation keep the same groups. It is 0 without values.
+     */
+    long stableHash() {
+        long sum = 0;
+        for (AnyValue value : values) {
+            sum += Hashing.murmur3_128().hashBytes(value.toByteArray()).asLong();
+        }
+        return sum;
     }
 
     /** Heap bytes of the key and of its entry in a map, about. */

@@ -44,14 +44,30 @@ final class SpanBatch {
     }
 
     /** Leaves out the spans without a bucket. */
-    void retainExponents(int least) {
+    void retainExponents() {
         int kept = 0;
         for (int i = 0; i < count; i++) {
-            if (exponents[i] >= least) {
+            if (exponents[i] >= 0) {
                 spans[kept] = spans[i];
                 intervals[kept] = intervals[i];
                 weights[kept] = weights[i];
                 exponents[kept++] = exponents[i];
+            }
+        }
+        count = kept;
+    }
+
+    /** Leaves out the spans without a group. */
+    void retainGroups() {
+        int kept = 0;
+        for (int i = 0; i < count; i++) {
+            if (groups[i] >= 0) {
+                spans[kept] = spans[i];
+                intervals[kept] = intervals[i];
+                weights[kept] = weights[i];
+                values[kept] = values[i];
+                exponents[kept] = exponents[i];
+                groups[kept++] = groups[i];
             }
         }
         count = kept;

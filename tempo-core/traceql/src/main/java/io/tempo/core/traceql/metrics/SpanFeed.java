@@ -2,6 +2,7 @@ package io.tempo.core.traceql.metrics;
 
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.model.Divisor;
+import io.tempo.core.tasks.Checkpoint;
 import io.tempo.core.traceql.engine.Bits;
 import io.tempo.core.traceql.engine.SpanSet;
 import io.tempo.core.traceql.engine.TableEvaluation;
@@ -191,6 +192,7 @@ final class SpanFeed {
     }
 
     private void flush() {
+        Checkpoint.pass(Checkpoint.STEPS);
         if (cancelled.getAsBoolean()) {
             throw new CancellationException("the query was cancelled");
         }

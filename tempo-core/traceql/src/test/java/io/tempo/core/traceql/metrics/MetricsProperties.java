@@ -208,7 +208,7 @@ class MetricsProperties {
             case AVG_OVER_TIME ->
                     series.put(labels, each(group, v -> reduce(v, Double::sum) / v.size() / unit));
             case HISTOGRAM_OVER_TIME -> {
-                for (int e = 1; e < BUCKETS; e++) {
+                for (int e = 0; e < BUCKETS; e++) {
                     int bucket = e;
                     double[] values =
                             each(group, v -> v.stream().filter(x -> isIn(x, bucket)).count());
@@ -229,7 +229,8 @@ class MetricsProperties {
     }
 
     private static boolean isIn(double value, int bucket) {
-        return value > Math.pow(2, bucket - 1) && value <= Math.pow(2, bucket) && value >= 2;
+        return (bucket == 0 || value > Math.pow(2, bucket - 1))
+                && (bucket == BUCKETS - 1 || value <= Math.pow(2, bucket));
     }
 
     /** By nearest rank. */

@@ -2,6 +2,7 @@ package io.tempo.querier.diagnosis.incident;
 
 import com.google.common.collect.Iterables;
 
+import io.tempo.core.tasks.Checkpoint;
 import io.tempo.querier.diagnosis.changes.BadCalls;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
@@ -42,6 +43,7 @@ final class ErrorDescriber {
     Optional<Findings> describe(
             ErrorAnomaly cause, boolean withAttributes, UnaryOperator<String> messages)
             throws InterruptedException {
+        Checkpoint.pass(Checkpoint.STEPS);
         // Errors confirm an incident even if they count in another, so that no alert is lost.
         List<ErrorReport.Group> evidence = assignment().evidence();
         long confirmed = countOf(evidence, cause);

@@ -28,6 +28,9 @@ import com.google.common.collect.Multiset;
  * when a querier has room, so that a query that has found enough, or has been given up, leaves
  * nothing behind.
  *
+ * <p>Slow scans may take all of a querier's room for scans. A short query then gets one of its
+ * <em>spare</em> slots, and the querier interrupts the slow scans for it.
+ *
  * <p>There are no threads here: jobs are given by whoever brings a query, tells the outcome of a
  * job, or connects a querier. One of them at a time looks for the next job; whoever comes meanwhile
  * leaves a note that there is news, and the other looks again.
@@ -352,6 +355,9 @@ public final class JobQueue implements AutoCloseable {
         private int busy;
         private int scanning;
 
+        /** Scans in spare slots. They are not in {@link #scanning}. */
+        private int spareScanning;
+
         private Connection(int scans, int waitingScans, Worker worker) {
             this.scans = scans;
             this.waitingScans = waitingScans;
@@ -366,6 +372,12 @@ public final class JobQueue implements AutoCloseable {
 
         private boolean hasRoomForScan() {
             return scanning < waitingScans || hasFreeSlot() && scanning - waitingScans < scans;
+        }
+
+        /** A third of the slots that scans do not get stays free for other jobs. */
+        private boolean hasOnlySpareSlot() {
+            long spare = Math.min(2L * scans, 2L * (slots - (long) scans) / 3);
+            return spareScanning < spare && hasFreeSlot() && !hasRoomForScan();
         }
 
         private int scanSlots() {
@@ -393,11 +405,12 @@ public final class JobQueue implements AutoCloseable {
             return Long.compare((long) busy * other.slots, (long) other.busy * slots);
         }
 
-        private void ended(QueryTurns.Turn turn, boolean scan, long nanos) {
+        private void ended(QueryTurns.Turn turn, Slot slot, long nanos) {
             synchronized (JobQueue.this) {
                 turns.ended(turn, nanos);
                 busy--;
-                scanning -= scan ? 1 : 0;
+                scanning -= slot == Slot.SCAN ? 1 : 0;
+                spareScanning -= slot == Slot.SPARE ? 1 : 0;
             }
             metrics.jobEnded(nanos);
             wakeUp();
@@ -417,20 +430,27 @@ public final class JobQueue implements AutoCloseable {
         }
     }
 
+    /** What a job takes of its querier. */
+    private enum Slot {
+        SCAN,
+        SPARE,
+        OTHER
+    }
+
     /** A job under way; its outcome makes room for another one. */
     private static final class Given implements Assignment {
         private final Assignment assignment;
         private final QueryTurns.Turn turn;
         private final Connection querier;
-        private final boolean scan;
+        private final Slot slot;
         private final long began = System.nanoTime();
         private final AtomicBoolean ended = new AtomicBoolean();
 
-        Given(Offer offer, QueryTurns.Turn turn, Connection querier) {
+        Given(Offer offer, QueryTurns.Turn turn, Connection querier, Slot slot) {
             this.assignment = offer.job();
             this.turn = turn;
             this.querier = querier;
-            this.scan = offer.scan();
+            this.slot = slot;
         }
 
         @Override
@@ -454,7 +474,7 @@ public final class JobQueue implements AutoCloseable {
             } finally {
                 // Once, also where an outcome that cannot be taken in is followed by a failure.
                 if (ended.compareAndSet(false, true)) {
-                    querier.ended(turn, scan, System.nanoTime() - began);
+                    querier.ended(turn, slot, System.nanoTime() - began);
                 }
             }
         }
@@ -513,8 +533,13 @@ public final class JobQueue implements AutoCloseable {
         }
     }
 
-    /** What there is to look through: queriers with room, and the queries to ask, in order. */
-    private record Round(Room room, List<QueryTurns.Turn> turns) {}
+    /**
+     * What there is to look through: queriers with room, and the queries to ask, in order.
+     *
+     * @param withSpare the room of the queries in {@code entitled}
+     */
+    private record Round(
+            Room room, List<QueryTurns.Turn> turns, Room withSpare, Set<QueryTurns.Turn> entitled) {}
 
     private synchronized Round beginToLook() {
         if (looking) {
@@ -539,7 +564,17 @@ public final class JobQueue implements AutoCloseable {
         news = false;
         Room room = room();
         boolean isFull = room.free().isEmpty() && room.freeForScans().isEmpty();
-        return new Round(room, isFull ? List.of() : turns.inOrder());
+        List<QueryTurns.Turn> order = isFull ? List.of() : turns.inOrder();
+        if (room.freeForScans().containsAll(room.free())) {
+            return new Round(room, order, room, Set.of());
+        }
+        List<Connection> forScans = new ArrayList<>(room.freeForScans());
+        room.free().stream().filter(Connection::hasOnlySpareSlot).forEach(forScans::add);
+        return new Round(
+                room,
+                order,
+                new Room(room.connected(), room.free(), forScans, room.overloaded(), room.keys(), new HashMap<>()),
+                order.stream().filter(QueryTurns.Turn::isShortAndIdle).collect(Collectors.toSet()));
     }
 
     /** Of those with room the one with the least to do; those with equally much take turns. */
@@ -567,22 +602,25 @@ public final class JobQueue implements AutoCloseable {
      */
     private Given find(Round round) {
         for (QueryTurns.Turn turn : round.turns()) {
-            Offer offer = turn.source().next(round.room());
+            Room room = round.entitled().contains(turn) ? round.withSpare() : round.room();
+            Offer offer = turn.source().next(room);
             if (offer != null) {
-                Connection querier = round.room().supporting(offer.required()).choose(offer);
+                Connection querier = room.supporting(offer.required()).choose(offer);
                 offer.tried().add(querier);
-                take(turn, querier, offer.scan());
-                return new Given(offer, turn, querier);
+                return new Given(offer, turn, querier, take(turn, querier, offer.scan()));
             }
         }
         return null;
     }
 
-    private synchronized void take(QueryTurns.Turn turn, Connection querier, boolean scan) {
+    private synchronized Slot take(QueryTurns.Turn turn, Connection querier, boolean scan) {
+        Slot slot = !scan ? Slot.OTHER : querier.hasRoomForScan() ? Slot.SCAN : Slot.SPARE;
         turns.taken(turn);
         querier.busy++;
-        querier.scanning += scan ? 1 : 0;
+        querier.scanning += slot == Slot.SCAN ? 1 : 0;
+        querier.spareScanning += slot == Slot.SPARE ? 1 : 0;
         firstQuerier = (firstQuerier + 1) % Math.max(1, queriers.size());
+        return slot;
     }
 
     /** Whether no query is admitted, offers jobs, or has one under way. */

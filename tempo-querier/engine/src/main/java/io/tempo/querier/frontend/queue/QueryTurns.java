@@ -41,6 +41,7 @@ final class QueryTurns {
     /** The time that the jobs of one query have taken, in all its rounds. */
     static final class Usage {
         private long nanos;
+        private int runningJobs;
     }
 
     /** A round of a query that may have a job. */
@@ -59,6 +60,11 @@ final class QueryTurns {
 
         JobQueue.Source source() {
             return source;
+        }
+
+        /** Whether its query is short so far, and has no job under way. */
+        boolean isShortAndIdle() {
+            return usage.runningJobs == 0 && length() == 0;
         }
 
         /** 0 up to half a second, 1 up to half a minute, and so on. */
@@ -91,6 +97,7 @@ final class QueryTurns {
 
     /** A query has supplied a job: its tenant moves to the end. */
     void taken(Turn turn) {
+        turn.usage.runningJobs++;
         Queries queries = tenants.remove(turn.tenant);
         if (queries == null) {
             return; // its last query has ended meanwhile
@@ -102,6 +109,7 @@ final class QueryTurns {
     /** Accounts for a job that has finished or failed. */
     void ended(Turn turn, long nanos) {
         turn.usage.nanos += nanos;
+        turn.usage.runningJobs--;
     }
 
     boolean isEmpty() {
