@@ -169,6 +169,11 @@ final class Parser {
                 return new Ending.Series(
                         new MetricsQuery(pipeline, function, postStages, first.at()));
             }
+            // Each stage looks at those before it, so planning thousands would take minutes.
+            if (stages.size() == TokenCursor.MAX_HEIGHT) {
+                throw cursor.error(
+                        token, "the pipeline is too long: at most " + stages.size() + " stages");
+            }
             if (token.isWord("topk") || token.isWord("bottomk")) {
                 throw cursor.error(
                         token, token.text() + " may only follow a metrics function such as rate()");

@@ -216,6 +216,8 @@ class TraceQlParserTest {
         assertThatThrownBy(() -> TraceQl.parse("{ " + piece.repeat(10_000) + ".a }"))
                 .isInstanceOf(TraceQlException.class)
                 .hasMessageContaining("too many operators in a chain");
+        assertThatThrownBy(() -> TraceQl.parseAndValidate("{ }" + " | { }".repeat(220)))
+                .hasMessageContaining("the pipeline is too long: at most 220 stages");
         String half = "(" + piece.repeat(300) + ".a)";
         assertThatThrownBy(() -> TraceQl.parse("{ (" + half + " + .b) " + "= .a".repeat(300) + "}"))
                 .isInstanceOf(TraceQlException.class);
