@@ -158,6 +158,7 @@ class RandomSchedulesTest {
                             new UnreadableRecords(registry.counter("a"), registry.counter("b")),
                             registry.counter("repeated"),
                             registry.counter("deleted"),
+                            registry.counter("truncated"),
                             Runnable::run,
                             kafka.clock(),
                             partitions);
