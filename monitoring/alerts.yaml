@@ -23,7 +23,7 @@ groups:
           or (tempo_distributor_records_dropped_total > 0 unless tempo_distributor_records_dropped_total offset 15m))
         labels: {severity: critical}
         annotations:
-          summary: "Kafka deleted records before the Kafka receiver had stored them"
+          summary: "Kafka deleted or lost records before the Kafka receiver had stored them"
       - alert: TempoAttributesTruncated
         expr: >-
           sum by (tenant) (rate(tempo_distributor_attributes_truncated_total[10m])) > 0

@@ -11,20 +11,23 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Classes that one run of PIT mutates, and the tests of their module that must notice it. Classes
- * and tests have their simple names, with as much of the package as makes them unique.
+ * Classes that one run of PIT mutates, and the tests that must notice it. Classes and tests have
+ * their simple names, with as much of the package as makes them unique.
  *
+ * @param testModule has further tests, and depends on those of {@code module}; by default the same
  * @param only the methods to mutate; empty for all
  * @param except the methods not to mutate
  */
 record ClassGroup(
         Path module,
+        Path testModule,
         List<String> classes,
         List<String> tests,
         List<String> only,
         List<String> except) {
 
-    private static final Set<String> KEYS = Set.of("module", "classes", "tests", "only", "except");
+    private static final Set<String> KEYS =
+            Set.of("module", "test-module", "classes", "tests", "only", "except");
 
     /** Reads paragraphs of lines {@code key: word word}. A repeated key adds words. */
     static List<ClassGroup> read(Path file) throws IOException {
@@ -50,9 +53,11 @@ record ClassGroup(
                         "%s: the group of %s needs one module and at least one test"
                                 .formatted(file, words.get("classes")));
             }
+            words.get("test-module").addAll(words.get("module"));
             groups.add(
                     new ClassGroup(
                             Path.of(words.get("module").getFirst()),
+                            Path.of(words.get("test-module").getFirst()),
                             words.get("classes"),
                             words.get("tests"),
                             words.get("only"),
@@ -80,7 +85,7 @@ record ClassGroup(
     /** This group without its other classes. */
     ClassGroup limitedTo(List<String> names) {
         List<String> chosen = classes.stream().filter(names::contains).toList();
-        return new ClassGroup(module, chosen, tests, only, except);
+        return new ClassGroup(module, testModule, chosen, tests, only, except);
     }
 
     Path sources() {
@@ -96,7 +101,11 @@ record ClassGroup(
     }
 
     String qualifiedTest(String name) throws IOException {
-        return qualified(find(module.resolve("src/test/java"), name));
+        try {
+            return qualified(find(module.resolve("src/test/java"), name));
+        } catch (IOException notInModule) {
+            return qualified(find(testModule.resolve("src/test/java"), name));
+        }
     }
 
     private static String qualified(Path source) {

@@ -60,7 +60,7 @@ final class Pit {
         for (String name : group.tests()) {
             tests.add(group.qualifiedTest(name));
         }
-        Path classPath = Files.write(folder.resolve("classpath"), classPath(group.module()));
+        Path classPath = Files.write(folder.resolve("classpath"), classPath(group.testModule()));
         return List.of(
                 JAVA,
                 "-XX:+UseSerialGC",

@@ -22,6 +22,7 @@
         <dependency><groupId>org.pitest</groupId><artifactId>pitest-command-line</artifactId><version>1.30.2</version></dependency>
         <dependency><groupId>org.pitest</groupId><artifactId>pitest-junit5-plugin</artifactId><version>1.2.3</version></dependency>
         <!-- The modules of classes.txt, so that they are compiled first. -->
+        <dependency><groupId>io.tempo</groupId><artifactId>integration-tests</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
         <dependency><groupId>io.tempo</groupId><artifactId>tempo-backend</artifactId><scope>test</scope></dependency>
         <dependency><groupId>io.tempo</groupId><artifactId>tempo-blockbuilder</artifactId><scope>test</scope></dependency>
         <dependency><groupId>io.tempo</groupId><artifactId>tempo-livestore</artifactId><scope>test</scope></dependency>

@@ -508,4 +508,16 @@ final class ResumeOffsetTest {
         assertThat(builder.checkpoint().idlePosition())
                 .isEqualTo(new OffsetAndMetadata(3, Optional.of(1), ""));
     }
+
+    @Test
+    void idleEndOfTheCheckpointGrowsUnderTheSameLeader() throws Exception {
+        storeAndDelete(1, 2);
+        Optional<Integer> epoch = Optional.of(0);
+        new PartitionCheckpoint(builder.checkpoint().topicId(), 2, 2, epoch, epoch)
+                .write(builder.store.objects(), TOPIC, 0);
+
+        builder.run();
+
+        assertThat(builder.checkpoint().idleEnd()).isEqualTo(3);
+    }
 }

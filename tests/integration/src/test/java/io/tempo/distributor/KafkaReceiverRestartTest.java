@@ -206,4 +206,54 @@ class KafkaReceiverRestartTest {
                     .isEqualTo(new OffsetAndMetadata(1, Optional.of(0), metadata));
         }
     }
+
+    @Test
+    void aLaterCommitOfAnotherMemberCountsAfterAFailedOne() throws Exception {
+        SteppedKafkaReceiver receiver = kit.start(KEYS);
+        kit.run(A_MOMENT, receiver);
+        kit.send(TOPIC, 0, SHOP, 3);
+        kit.refused =
+                _ -> {
+                    kit.kafka.kill();
+                    return false;
+                };
+        kit.run(Duration.ofMinutes(10), receiver);
+        kit.kafka.start();
+        kit.refused = _ -> false;
+        kit.kafka.advance(A_WHILE);
+        kit.send(TOPIC, 0, SHOP, 3);
+        kit.commit(TOPIC, 0, new OffsetAndMetadata(5));
+
+        kit.run(A_WHILE, receiver);
+
+        assertThat(kit.stored()).containsExactly(0, 1, 2, 5);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                " next=4 bank=2",
+                " next=2 bank=0 shop=3",
+                " last=4 bank=0",
+                " next=4 bank",
+                ""
+            })
+    void metadataThatDoesNotFitTheCommitSkipsNoRecord(String positions) throws Exception {
+        for (TenantId tenant : List.of(BANK, SHOP, BANK, SHOP)) {
+            kit.send(TOPIC, 0, tenant);
+        }
+        kit.commit(TOPIC, 0, new OffsetAndMetadata(0, "tenants=names_the_tenant/" + positions));
+
+        assertEachIsStoredOnceBy(kit.start(KEYS));
+    }
+
+    @Test
+    void aRecordWithoutAValueBlocksNoOther() throws Exception {
+        kit.sendTombstone(TOPIC, SHOP);
+        kit.send(TOPIC, 0, SHOP);
+
+        kit.run(A_MOMENT, kit.start(KEYS));
+
+        assertThat(kit.stored()).isEqualTo(kit.sent);
+    }
 }

@@ -174,6 +174,32 @@ class KafkaReceiverStartTest {
     }
 
     @Test
+    void aTopicThatWasMissingStaysNewWhenTheTopicsAreListedAgain() throws Exception {
+        SteppedKafkaReceiver receiver = kit.start(KEYS);
+        receiver.step();
+        kit.create(TOPIC, 1);
+        kit.send(TOPIC, 0, SHOP);
+        kit.kafka.advance(Duration.ofMinutes(2));
+
+        kit.run(A_WHILE, receiver);
+
+        assertThat(kit.stored()).isEqualTo(kit.sent);
+    }
+
+    @Test
+    void aPartitionWithoutALeaderDelaysNoOtherAtTheFirstStart() throws Exception {
+        kit.create(TOPIC, 2);
+        kit.send(TOPIC, 0, SHOP);
+        kit.kafka.loseLeaders(TOPIC, 1);
+        SteppedKafkaReceiver receiver = run(KEYS);
+
+        int later = kit.send(TOPIC, 0, SHOP);
+        kit.run(A_WHILE, receiver);
+
+        assertThat(kit.stored()).containsExactly(later);
+    }
+
+    @Test
     void brokersThatAreDownAtTheStartDoNotMakeATopicNew() throws Exception {
         kit.create(TOPIC, 1);
         kit.send(TOPIC, 0, SHOP);

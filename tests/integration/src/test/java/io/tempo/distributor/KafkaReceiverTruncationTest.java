@@ -228,4 +228,59 @@ class KafkaReceiverTruncationTest {
 
         assertThat(kit.stored()).isEqualTo(kit.sent);
     }
+
+    @Test
+    void recreatedTopicIsReadWholeWithoutUseLeaderEpoch() throws Exception {
+        kit.send(TOPIC, 0, SHOP, 5);
+        SteppedKafkaReceiver receiver = run(NO_EPOCHS);
+        recreateTopic();
+        kit.send(TOPIC, 0, SHOP, 2);
+        kit.kafka.heal("otlp-0");
+        kit.send(TOPIC, 0, SHOP, 5);
+
+        kit.run(A_WHILE, receiver);
+
+        assertThat(kit.stored()).isEqualTo(kit.sent);
+    }
+
+    @Test
+    void turningOffUseLeaderEpochRemovesTheEpochOfAnIdlePartition() throws Exception {
+        kit.send(TOPIC, 0, SHOP, 5);
+        run(KEYS).stop();
+
+        run(NO_EPOCHS);
+
+        assertThat(kit.committed(TOPIC, 0)).isEqualTo(new OffsetAndMetadata(5));
+    }
+
+    @Test
+    void tenantWhoseWaitingRecordsAreAllLostGetsItsNewOnes() throws Exception {
+        kit.sink.throttled = Set.of(BANK);
+        for (TenantId tenant : List.of(SHOP, SHOP, BANK)) {
+            kit.send(TOPIC, 0, tenant);
+        }
+        SteppedKafkaReceiver receiver = run(KEYS);
+        loseFrom(1);
+        kit.send(TOPIC, 0, BANK, 3);
+        kit.run(A_WHILE, receiver);
+
+        kit.sink.throttled = Set.of();
+        kit.run(A_WHILE, receiver);
+
+        assertThat(kit.stored()).containsExactly(0, 1, 3, 4, 5);
+    }
+
+    @Test
+    void offsetsOfLostRecordsThatOvertookARefusedOneAreReadAgain() throws Exception {
+        kit.send(TOPIC, 0, BANK, 6);
+        kit.refused = number -> number == 1;
+        run(KEYS).stop();
+        loseFrom(4);
+        kit.refused = _ -> false;
+        kit.send(TOPIC, 0, BANK, 3);
+
+        run(KEYS);
+
+        assertThat(kit.stored()).isEqualTo(kit.sent);
+    }
 }

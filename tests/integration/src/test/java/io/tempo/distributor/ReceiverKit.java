@@ -102,6 +102,11 @@ final class ReceiverKit {
         return number;
     }
 
+    /** Sends a record whose value is null. */
+    void sendTombstone(String topic, TenantId tenant) throws Exception {
+        producer.send(SteppedKafkaReceiver.record(topic, 0, tenant, null)).get();
+    }
+
     /** Sends records, and returns their numbers. */
     List<Integer> send(String topic, int partition, TenantId tenant, int count) throws Exception {
         List<Integer> numbers = new ArrayList<>();
