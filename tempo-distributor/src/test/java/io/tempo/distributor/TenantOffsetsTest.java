@@ -76,7 +76,7 @@ final class TenantOffsetsTest {
     @Test
     void gapThatTheCommitHasNoRoomForIsNotPassed() throws IOException {
         start("", TIGHT);
-        offer("shop", 0, true).orElseThrow();
+        assertThat(offer("shop", 0, true)).isPresent();
 
         offsets.readUpTo(1L << 40);
 
@@ -101,7 +101,7 @@ final class TenantOffsetsTest {
     @Test
     void recordWithTheConfiguredTenantsNameStaysStoredBehindOneWithoutAHeader() throws IOException {
         start("", ROOMY);
-        offer("", 0, true).orElseThrow();
+        assertThat(offer("", 0, true)).isPresent();
         store(offer("bank", 1, true).orElseThrow());
 
         assertThat(commit().waiting()).containsOnlyKeys(TenantCommit.streamOf(""));
@@ -110,7 +110,7 @@ final class TenantOffsetsTest {
     @Test
     void recordWhoseHeaderIsIgnoredKeepsWaiting() throws IOException {
         start(", tenant_from_header: false", ROOMY);
-        offer("shop", 0, true).orElseThrow();
+        assertThat(offer("shop", 0, true)).isPresent();
 
         assertThat(commit().waiting()).containsOnlyKeys(TenantCommit.streamOf("shop"));
     }

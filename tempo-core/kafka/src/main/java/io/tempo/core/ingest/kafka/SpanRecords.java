@@ -117,12 +117,11 @@ final class SpanRecords {
             return List.of();
         }
         String message =
-                "a span has %,d bytes without any long value to cut, which is too large for topic"
-                        + " %s; raise its max.message.bytes and"
-                        + " ingest.kafka.producer_max_record_size_bytes, or send fewer attributes"
-                        + " and events";
-        return List.of(
-                new PushResult.Refusal(
-                        TOO_LARGE, spansNotTaken, message.formatted(largestNotTaken, topic)));
+                ("a span has %,d bytes without any long value to cut, which is too large for topic"
+                     + " %s; raise its max.message.bytes and"
+                     + " ingest.kafka.producer_max_record_size_bytes, or send fewer attributes and"
+                     + " events")
+                        .formatted(largestNotTaken, topic);
+        return List.of(new PushResult.Refusal(TOO_LARGE, spansNotTaken, message));
     }
 }

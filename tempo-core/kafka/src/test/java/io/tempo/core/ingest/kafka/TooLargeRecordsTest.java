@@ -162,7 +162,9 @@ class TooLargeRecordsTest extends SpanSinkKit<SimulatedKafka> {
                                 attribute("bytes", AnyValue.newBuilder().setBytesValue(bytes)))
                         .addEvents(Span.Event.newBuilder().addAttributes(text("body", length)))
                         .setStatus(
-                                Status.newBuilder().setMessage("é".repeat(length)).setCodeValue(2))
+                                Status.newBuilder()
+                                        .setMessage("é".repeat(length))
+                                        .setCode(Status.StatusCode.STATUS_CODE_ERROR))
                         .build();
         try (KafkaSpanSink sink = connected(config("kinds", broker.address(), UNCOMPRESSED))) {
             assertThat(sink.push(TENANT, batch(ScopeSpans.newBuilder().addSpans(span))))
@@ -176,7 +178,7 @@ class TooLargeRecordsTest extends SpanSinkKit<SimulatedKafka> {
         assertThat(valueOf(cut, "list").getArrayValue().getValues(1_000).getIntValue())
                 .isEqualTo(1_000);
         assertThat(valueOf(cut, "map").getKvlistValue().getValues(0).getKey()).isEqualTo("inner");
-        assertThat(cut.getStatus().getCodeValue()).isEqualTo(2);
+        assertThat(cut.getStatus().getCode()).isEqualTo(Status.StatusCode.STATUS_CODE_ERROR);
         assertThat(cut.getStatus().getMessage()).matches("é+");
     }
 
