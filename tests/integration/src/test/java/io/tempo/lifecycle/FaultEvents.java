@@ -273,13 +273,14 @@ final class FaultEvents {
         model.senders.sendLateSpansBefore(Instant.MAX);
         List<String> builders = names("block-builder");
         builders.forEach(model.deployment::kill);
-        model.senders.send(model.senders.newRequests(TENANT, 12));
+        Model.TENANTS.forEach(tenant -> model.senders.send(model.senders.newRequests(tenant, 12)));
         model.senders.sendLateSpansBefore(Instant.MAX);
         model.run(1);
         SimulatedKafka.Flushed flushed = kafka.flush(Deployment.SPAN_LOG);
         // Only these are lost, so the oracle loses nothing.
         IntStream.range(0, partitions).forEach(model.topic::tick);
-        model.redactions.redactRecent(TENANT);
+        // By a query, since its search finds only what is in blocks by then.
+        model.redactions.redactUser();
         model.run(2);
         kafka.losePower(flushed, /* losesCommits= */ false);
         for (int ticks = 0; ticks < 12; ticks++) {
