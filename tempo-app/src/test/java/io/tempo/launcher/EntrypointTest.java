@@ -25,6 +25,7 @@ final class EntrypointTest {
                 """
                 #!/bin/sh
                 case "$*" in *Main\\ -health) echo "inherited: $JAVA_TOOL_OPTIONS$JDK_JAVA_OPTIONS" ;; esac
+                case "$*" in *Main) echo "in image: $TEMPO_IN_IMAGE" ;; esac
                 case "$*" in *ImageOptions*) ;; *) exec printf '%%s\\n' "$@" ;; esac
                 while [ "$1" != io.tempo.launcher.ImageOptions ]; do shift; done
                 exec '%s/bin/java' -cp '%s' "$@"
@@ -63,6 +64,7 @@ final class EntrypointTest {
     @Test
     void needsNoArgumentsOrVariables() throws IOException {
         assertThat(start(Map.of()))
+                .contains("in image: true")
                 .anyMatch(option -> option.matches("-XX:\\+Use(G1|Parallel)GC"))
                 .endsWith("io.tempo.app.Main");
     }
