@@ -69,18 +69,24 @@ final class Server {
         boolean json = loaded.config().server().logFormat() == LogFormat.JSON;
         Consumer<String> print = json ? log::info : System.out::println;
         process.addresses().forEach(print);
-        if (loaded.config().server().httpListenAddress().equals("localhost")
-                && !loaded.positions().containsKey("server.http_listen_address")) {
-            print.accept(
-                    "only this machine can look at traces; for others, start with"
-                            + " -server.http-listen-address=0.0.0.0 and -auth.tokens-file=FILE");
-        }
+        howToOpen(loaded).ifPresent(print);
         process.dataLocation().filter(_ -> companion.keepsData()).ifPresent(print);
         printChangedDefaults(loaded, print);
         process.keepLibraries();
         companion.started(process);
         process.failure().join();
         return 1;
+    }
+
+    /** Empty unless the API is on localhost by default. */
+    static Optional<String> howToOpen(LoadedConfig loaded) {
+        if (!loaded.config().server().httpListenAddress().equals("localhost")
+                || loaded.positions().containsKey("server.http_listen_address")) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "only this machine can look at traces; for others, start with"
+                        + " -server.http-listen-address=0.0.0.0 and -auth.tokens-file=FILE");
     }
 
     /** A first file changes more than its keys. Components always have one. */

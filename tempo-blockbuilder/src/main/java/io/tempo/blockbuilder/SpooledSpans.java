@@ -47,7 +47,7 @@ final class SpooledSpans {
         requests.add(spool.append(request));
         spanCount += spans.length;
         // Resources and scopes take memory too.
-        long shared =
+        int shared =
                 (request.length - Arrays.stream(spans).map(batch::spanLength).sum()) / spans.length;
         for (int span : spans) {
             bytes += batch.spanLength(span) + shared;

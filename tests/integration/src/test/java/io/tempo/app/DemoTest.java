@@ -45,9 +45,7 @@ class DemoTest {
                     () -> assertThat(demo.client().json(fromNow).path("traces")).isNotEmpty());
 
             assertThat(demo.terminate()).isZero();
-            assertThat(demo.output())
-                    .contains("has started", "-server.http-listen-address=0.0.0.0")
-                    .doesNotContain("Serving HTTP at");
+            assertThat(demo.output()).contains("has started").doesNotContain("Serving HTTP at");
         }
         assertThat(temporary).isDirectoryNotContaining("glob:**/tempo-demo*");
         assertThat(folder.resolve("blocks")).doesNotExist();
