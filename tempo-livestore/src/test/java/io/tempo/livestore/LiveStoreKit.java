@@ -32,15 +32,18 @@ import io.tempo.core.testing.Traces;
 import io.tempo.livestore.wal.WalFile;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * A live store over a temporary directory, an object store in memory, and a clock that tests move.
@@ -160,6 +163,28 @@ public final class LiveStoreKit implements AutoCloseable {
         clock.advance(time);
         store.sweep();
         assertThat(store.awaitIdle(LONG)).isTrue();
+    }
+
+    /** Turns all spans into blocks, and tries to upload these. */
+    void flush() throws InterruptedException {
+        store.flush();
+        assertThat(store.awaitIdle(LONG)).isTrue();
+    }
+
+    /** The files in the live-store's folder whose names end so, at any depth. */
+    List<Path> files(String suffix) throws IOException {
+        try (Stream<Path> files = Files.walk(settings.walPath())) {
+            return files.filter(file -> file.toString().endsWith(suffix)).sorted().toList();
+        }
+    }
+
+    /** Makes an operation fail on the keys that end so. */
+    static FaultyObjectStore.Fault failing(String operation, String suffix) {
+        return (attempted, key) -> {
+            if (attempted.startsWith(operation) && key.endsWith(suffix)) {
+                throw new IOException("no response for " + key);
+            }
+        };
     }
 
     double counter(String name, String... tags) {

@@ -13,6 +13,7 @@ import io.tempo.core.recent.LivePart;
 import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.storage.ObjectInfo;
+import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.livestore.SimulatedPeers.Instance;
 import io.tempo.livestore.bucketlog.BucketLog;
@@ -26,22 +27,26 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /** Identical instances in chosen situations; {@link PeerSchedulesTest} has random ones. */
 class PeerLiveStoreTest {
     private static final long[] TRACES = LongStream.range(1, 31).toArray();
 
+    @TempDir Path folder;
     private SimulatedPeers peers;
 
     @BeforeEach
-    void create(@TempDir Path folder) {
+    void create() {
         peers = new SimulatedPeers(folder, 1);
     }
 
@@ -296,5 +301,129 @@ class PeerLiveStoreTest {
         assertThatThrownBy(() -> BucketLog.checkStore(store))
                 .hasMessageContaining("peers.log: bucket needs an object store with conditional");
         assertThat(peers.bucket.list("")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void anInstanceThatHasLeftKeepsOnlyOtherProgramsFiles(PeersConfig.Log log) throws IOException {
+        Instance instance = peers.start(log);
+        instance.send(peers.request(TRACES));
+        instance.flush();
+        Path stray = dataFiles().getFirst().resolveSibling("notes.txt");
+        Files.createFile(stray);
+
+        assertThat(instance.leave()).isTrue();
+
+        assertThat(dataFiles()).isEmpty();
+        assertThat(stray).exists();
+        peers.assertExact(peers.stored());
+    }
+
+    private List<Path> dataFiles() throws IOException {
+        try (Stream<Path> files = Files.walk(folder)) {
+            return files.filter(file -> file.endsWith(BlockStore.DATA)).toList();
+        }
+    }
+
+    @Test
+    void anInstanceThatCannotStoreItsSpansNeitherLeavesNorDeletesThem() throws IOException {
+        Instance instance = peers.start(LOCAL);
+        instance.send(peers.request(TRACES));
+        instance.atRequest = PeerLiveStoreTest::refuseBlocks;
+
+        assertThat(instance.leave()).isFalse();
+
+        assertThat(dataFiles()).hasSize(1);
+    }
+
+    private static void refuseBlocks(String key) throws IOException {
+        if (key.endsWith(BlockStore.DATA)) {
+            throw new IOException("access denied");
+        }
+    }
+
+    @Test
+    void theLogInTheBucketIsKeptUntilItsSpansAreStored() throws IOException {
+        Instance lost = peers.start(BUCKET);
+        lost.send(peers.request(TRACES));
+        lost.atRequest = PeerLiveStoreTest::refuseBlocks;
+        lost.step(lost.store::trimLog);
+        lost.kill();
+
+        Instance next = peers.start(BUCKET, "empty", lost.address);
+        peers.pass(SimulatedPeers.TICK);
+
+        peers.assertWhole(next);
+    }
+
+    @Test
+    void aLocalLogThatCannotBeStoredIsNotDeletedForALogInTheBucket() throws IOException {
+        Instance first = peers.start(LOCAL);
+        first.send(peers.request(TRACES));
+        first.atRequest = PeerLiveStoreTest::refuseBlocks;
+        first.flush();
+        first.kill();
+        peers.atRequest = PeerLiveStoreTest::refuseBlocks;
+
+        assertThat(peers.start(BUCKET, first.disk, first.address).dead).isTrue();
+
+        assertThat(dataFiles()).hasSize(1);
+    }
+
+    @Test
+    void aLocalCopyIsServedWhileTheBlockListIsIncomplete() throws IOException {
+        Instance instance = peers.start(LOCAL);
+        instance.send(peers.request(TRACES));
+        instance.flush();
+        for (ObjectInfo object : peers.bucket.list(SimulatedPeers.TENANT.value() + "/")) {
+            peers.bucket.delete(object.key());
+        }
+        peers.bucket.put(
+                BlockStore.key(SimulatedPeers.TENANT, UUID.randomUUID(), BlockStore.META),
+                new byte[1]);
+        peers.pass(Duration.ofSeconds(25));
+
+        peers.assertExact(instance.query().spans());
+    }
+
+    @Test
+    void anInstanceThatWasTakenOverServesNoSpans() throws IOException {
+        Instance paused = peers.start(BUCKET);
+        paused.send(peers.request(TRACES));
+        UUID id = paused.peer.self().orElseThrow().id();
+        Instance other = peers.start(BUCKET);
+        assertThat(other.step(() -> other.store.takeOver(id))).isTrue();
+        paused.step(paused.store::checkFence);
+
+        assertThatThrownBy(
+                        () ->
+                                paused.store.open(
+                                        SimulatedPeers.TENANT, Member.partition(id), _ -> false))
+                .isInstanceOf(RecentPartitions.NotOwnedException.class);
+    }
+
+    @Test
+    void anInstanceWhoseLogIsStalledReportsItsSpansAsDoubtful() throws IOException {
+        Instance instance = peers.start(BUCKET);
+        instance.storeDown = true;
+        assertThat(instance.send(peers.request(TRACES))).isFalse();
+
+        assertThat(instance.query().missing())
+                .anyMatch(why -> why.contains("cannot write its log"));
+        assertThat(instance.step(instance.store::checkFence)).isFalse();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aPurgeOfTheLogEndsWhenItsRecordsAreDeleted(PeersConfig.Log log) {
+        Instance instance = peers.start(log);
+        instance.send(peers.request(TRACES));
+
+        BooleanSupplier isPurged = instance.store.purgeLog();
+        assertThat(isPurged.getAsBoolean()).isEqualTo(log == LOCAL);
+        instance.flush();
+        peers.pass(SimulatedPeers.TICK.multipliedBy(2));
+
+        assertThat(isPurged.getAsBoolean()).isTrue();
     }
 }

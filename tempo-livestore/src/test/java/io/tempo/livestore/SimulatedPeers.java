@@ -83,6 +83,9 @@ final class SimulatedPeers implements AutoCloseable {
 
     final Random random;
 
+    /** The first {@link Instance#atRequest} of instances that start from now on. */
+    Request atRequest = _ -> {};
+
     /** Pairs of instances that cannot reach each other. */
     final Set<Set<Instance>> partitions = new HashSet<>();
 
@@ -264,7 +267,7 @@ final class SimulatedPeers implements AutoCloseable {
         final Peer peer;
 
         /** Runs before and after each request to the bucket. */
-        Request atRequest = key -> {};
+        Request atRequest = SimulatedPeers.this.atRequest;
 
         boolean storeDown;
         boolean paused;
