@@ -74,8 +74,8 @@ public final class LiveStoreKit implements AutoCloseable {
     TenantPolicy policy = FixedPolicy.NO_LIMITS;
     WalFile.Factory walFiles = WalFile::create;
     DiskGuard.FreeSpace usableDiskBytes = () -> Long.MAX_VALUE;
+    boolean timers;
     LiveStore store;
-
     LiveStoreKit(Path directory) {
         this.directory = directory;
         this.settings = settings(1 << 20, 64 << 20, 64 << 20);
@@ -123,7 +123,7 @@ public final class LiveStoreKit implements AutoCloseable {
                         new LiveStore.Backend(backend, list),
                         clock,
                         registry,
-                        new LiveStore.Seams(walFiles, this::localObjects, usableDiskBytes, false),
+                        new LiveStore.Seams(walFiles, this::localObjects, usableDiskBytes, timers),
                         new StoreMode.Alone());
         return this;
     }

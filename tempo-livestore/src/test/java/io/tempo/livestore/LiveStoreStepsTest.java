@@ -15,10 +15,12 @@ import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.recent.RecentView;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.DeletedBlocks;
+import io.tempo.core.testing.Eventually;
 import io.tempo.livestore.wal.WalFile;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -66,12 +68,9 @@ final class LiveStoreStepsTest {
                 .hasMessageContaining(reason);
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {0, 500})
-    void withoutAnFsyncIntervalARequestIsSyncedBeforeItsAcknowledgement(int millis)
-            throws Exception {
+    private AtomicInteger countSyncs(Duration interval) {
         AtomicInteger syncs = new AtomicInteger();
-        kit.settings = kit.settings(1 << 20, 64 << 20, 64 << 20, Duration.ofMillis(millis));
+        kit.settings = kit.settings(1 << 20, 64 << 20, 64 << 20, interval);
         kit.walFiles =
                 path ->
                         new WalFile() {
@@ -98,9 +97,16 @@ final class LiveStoreStepsTest {
                                 file.close();
                             }
                         };
+        return syncs;
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 500})
+    void withoutAnFsyncIntervalARequestIsSyncedBeforeItsAcknowledgement(int millis)
+            throws Exception {
+        AtomicInteger syncs = countSyncs(Duration.ofMillis(millis));
 
         var _ = push();
-
         assertThat(syncs.get() > 0).isEqualTo(millis == 0);
     }
 
@@ -191,7 +197,34 @@ final class LiveStoreStepsTest {
         kit.flush();
 
         assertThat(stored()).isEmpty();
-        assertThat(kit.everywhere()).isEmpty();
+        assertThat(kit.recent()).isEmpty();
+    }
+
+    @Test
+    void aFailedUploadWaitsForItsRetryAndAStoredBlockIsNotUploadedAgain() throws Exception {
+        var _ = push();
+        kit.objects.failWhen(LiveStoreKit.failing("put", BlockStore.DATA));
+        kit.flush();
+        kit.objects.heal();
+        kit.pass(Duration.ZERO);
+        assertThat(stored()).isEmpty();
+
+        kit.flush();
+        kit.restart().flush();
+
+        assertThat(stored()).hasSize(1);
+        assertThat(kit.counter("tempo_live_store_local_blocks_flushed_total")).isZero();
+    }
+
+    @Test
+    @Tag("slow")
+    void withAnFsyncIntervalATimerSyncsTheLog() throws Exception {
+        AtomicInteger syncs = countSyncs(Duration.ofMillis(10));
+        kit.timers = true;
+
+        var _ = push();
+
+        Eventually.until("the log is synced", () -> syncs.get() > 0);
     }
 
     @Test

@@ -426,4 +426,53 @@ class PeerLiveStoreTest {
 
         assertThat(isPurged.getAsBoolean()).isTrue();
     }
+
+    @Test
+    void anInstanceServesOnlyThePartitionOfItsOwnIncarnation() {
+        Instance instance = peers.start(LOCAL);
+        int other = Member.partition(instance.peer.self().orElseThrow().id()) ^ 1;
+
+        assertThatThrownBy(() -> instance.store.open(SimulatedPeers.TENANT, other, _ -> false))
+                .isInstanceOf(RecentPartitions.NotOwnedException.class);
+    }
+
+    /** The takeover has stored their spans, and a redaction may have removed these since. */
+    @Test
+    void aNewIncarnationHasNoLocalBlocksOfTheOneThatWasTakenOver() throws IOException {
+        Instance paused = peers.start(BUCKET);
+        paused.send(peers.request(TRACES));
+        paused.flush();
+        paused.send(peers.request(TRACES));
+        UUID id = paused.peer.self().orElseThrow().id();
+        LiveStore fenced = paused.store.liveStore().orElseThrow();
+        BooleanSupplier isPurged = paused.store.purgeLog();
+        paused.flush();
+        Instance other = peers.start(BUCKET);
+        assertThat(other.step(() -> other.store.takeOver(id))).isTrue();
+        paused.step(paused.store::checkFence);
+        assertThat(isPurged.getAsBoolean()).isTrue();
+
+        peers.pass(SimulatedPeers.TICK);
+
+        assertThat(paused.peer.self().orElseThrow().id()).isNotEqualTo(id);
+        assertThat(dataFiles()).isEmpty();
+        assertThatThrownBy(
+                        () ->
+                                fenced.push(
+                                        SimulatedPeers.TENANT,
+                                        LiveStoreKit.batch(peers.request(1))))
+                .hasMessageContaining("stopping");
+    }
+
+    @Test
+    void anInstanceWithALocalLogStartsWhileItCannotStoreItsSpans() throws IOException {
+        Instance first = peers.start(LOCAL);
+        first.send(peers.request(TRACES));
+        first.kill();
+        peers.atRequest = PeerLiveStoreTest::refuseBlocks;
+
+        Instance next = peers.start(LOCAL, first.disk, first.address);
+
+        peers.assertExact(next.query().spans());
+    }
 }

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Set;
 import java.util.UUID;
 
@@ -164,8 +165,8 @@ final class RecoveryTest {
         assertThat(file(".damaged")).hasBinaryContent(log);
     }
 
-    @Test
-    void whileLogsWaitForMemoryNothingCountsAsCompleteOrStored() throws Exception {
+    /** Restarts with more logs than fit, and without a way to write blocks; returns their spans. */
+    private Set<LiveStoreKit.SpanKey> restartWithWaitingLogs() throws Exception {
         kit.localFault = LiveStoreKit.failing("create", BlockStore.DATA);
         Set<LiveStoreKit.SpanKey> sent = keys(request);
         for (int i = 2; i < 8; i++) {
@@ -177,6 +178,12 @@ final class RecoveryTest {
         kit.settings = kit.settings(1 << 20, 0, 300_000);
 
         restart();
+        return sent;
+    }
+
+    @Test
+    void whileLogsWaitForMemoryNothingCountsAsCompleteOrStored() throws Exception {
+        Set<LiveStoreKit.SpanKey> sent = restartWithWaitingLogs();
 
         assertThat(kit.store.unreadyReason()).isPresent();
         assertThat(kit.store.areStored(TENANT, Set.of())).isFalse();
@@ -185,8 +192,41 @@ final class RecoveryTest {
         }
         kit.localFault = (_, _) -> {};
         kit.flush();
-        assertThat(kit.store.unreadyReason()).isEmpty();
+        assertThat(kit.store.areStored(TENANT, Set.of())).isTrue();
         assertEachOnce(kit.everywhere(), sent);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anUnreadableLogIsTriedAgainAndFailsAStop(boolean stops, @TempDir Path away)
+            throws Exception {
+        Set<LiveStoreKit.SpanKey> sent = restartWithWaitingLogs();
+        Set<UUID> replayed = kit.store.unstored(TENANT);
+        Path log =
+                kit.files(".wal").stream()
+                        .filter(
+                                file ->
+                                        replayed.stream()
+                                                .noneMatch(
+                                                        id ->
+                                                                file.toString()
+                                                                        .contains(id.toString())))
+                        .findFirst()
+                        .orElseThrow();
+        Files.move(log, away.resolve("log"));
+        kit.localFault = (_, _) -> {};
+        kit.flush();
+        for (int i = 0; i < 6; i++) {
+            kit.pass(Duration.ofSeconds(1));
+        }
+
+        if (stops) {
+            assertThat(kit.store.stop(LONG)).isFalse();
+        } else {
+            Files.move(away.resolve("log"), log);
+            kit.pass(Duration.ofSeconds(1));
+            assertEachOnce(kit.everywhere(), sent);
+        }
     }
 
     @Test

@@ -227,7 +227,7 @@ final class ActiveScheduler {
                 step = redactions.next(excluded)) {
             TenantId tenant = step.redaction().tenant();
             List<BlockMeta> block = List.of(step.block());
-            if (areIdle(block) && areReplaceable(tenant, block, JobKind.REDACTION)) {
+            if (areReplaceable(tenant, block, JobKind.REDACTION)) {
                 BlockJob job =
                         new BlockJob(
                                 UUID.randomUUID(),

@@ -16,6 +16,7 @@ import io.tempo.backend.redaction.Redactions;
 import io.tempo.backend.scheduler.redaction.LocalRedactions;
 import io.tempo.backend.scheduler.retention.ExpiredBlocks;
 import io.tempo.backend.scheduler.state.FinishedJobs;
+import io.tempo.backend.scheduler.state.RunningJob;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerKit;
 import io.tempo.core.block.BlockMeta;
@@ -39,6 +40,7 @@ final class ActiveSchedulerTest {
 
     private static final Duration OLD = Duration.ofHours(5);
 
+    private final FinishedJobs finished = new FinishedJobs(Duration.ofHours(1));
     private SchedulerKit kit;
     private ActiveScheduler scheduler;
     private BlockMeta first;
@@ -54,7 +56,7 @@ final class ActiveSchedulerTest {
                 new ActiveScheduler(
                         kit.stateStore,
                         context,
-                        new FinishedJobs(Duration.ofHours(1)),
+                        finished,
                         new LocalRedactions(context, kit::poll),
                         kit::poll);
         scheduler.setReady(true);
@@ -113,16 +115,38 @@ final class ActiveSchedulerTest {
         assertThat(scheduler.isWanted(job.id())).isFalse();
     }
 
-    @Test
-    void noJobIsAssignedWithAnOldBlockListOrAFullDisk() throws IOException {
-        scheduler.setReady(false);
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void noJobIsAssignedWithAnOldBlockListOrAFullDisk(boolean isFull) throws IOException {
+        scheduler.setReady(isFull);
+        kit.disk = isFull ? () -> new Disk.Room(1 << 30, 0) : Disk.ENDLESS;
         assertThat(scheduler.next("worker")).isEmpty();
-        assertThat(scheduler.nextIndexJob("worker")).isEmpty();
 
-        scheduler.setReady(true);
-        kit.disk = () -> new Disk.Room(1 << 30, 0);
-        assertThat(scheduler.next("worker")).isEmpty();
+        // Blocks that will be merged are not indexed.
+        kit.policy = SchedulerKit.disabled(kit.policy);
         assertThat(scheduler.nextIndexJob("worker")).isEmpty();
+    }
+
+    @Test
+    void aPlannedMergeIsDroppedIfOneOfItsBlocksHasBecomeBusy() throws IOException {
+        BlockMeta older = kit.block(OLD.multipliedBy(2));
+        kit.block(OLD.multipliedBy(2));
+        kit.startJob(next().inputs().contains(older) ? first : older);
+
+        assertThat(scheduler.next("worker")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theResultOfAJobOfTheFormerLeaseHolderIsAccepted(boolean isRewritten) throws IOException {
+        RunningJob job = kit.startJob(first);
+        BlockJobResult result =
+                isRewritten ? new BlockJobResult.Rewritten(null) : new BlockJobResult.Unchanged(0);
+
+        assertThat(scheduler.report(job.id(), result)).isTrue();
+
+        assertThat(kit.isLive(first)).isEqualTo(!isRewritten);
+        assertThat(finished.hasSucceeded(job.id())).isTrue();
     }
 
     @Test
