@@ -451,9 +451,11 @@ class PeerLiveStoreTest {
         assertThat(other.step(() -> other.store.takeOver(id))).isTrue();
         paused.step(paused.store::checkFence);
         assertThat(isPurged.getAsBoolean()).isTrue();
+        List<ObjectInfo> sealed = peers.bucket.list("@peers/");
+        paused.step(paused.store::trimLog);
+        assertThat(peers.bucket.list("@peers/")).as("the log is the takeover's").isEqualTo(sealed);
 
         peers.pass(SimulatedPeers.TICK);
-
         assertThat(paused.peer.self().orElseThrow().id()).isNotEqualTo(id);
         assertThat(dataFiles()).isEmpty();
         assertThatThrownBy(

@@ -49,6 +49,7 @@ final class ActiveSchedulerTest {
     @BeforeEach
     void startWithTwoBlocks() throws IOException {
         kit = new SchedulerKit();
+        kit.maxJobsPerTenant = 10;
         first = kit.block(OLD);
         second = kit.block(OLD);
         SchedulerContext context = kit.context();

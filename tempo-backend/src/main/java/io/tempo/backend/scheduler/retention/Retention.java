@@ -182,13 +182,7 @@ public final class Retention {
             // Otherwise a block with an unreadable marker may still need its hold.
             holds.endIfUnused(tenant, plan);
         }
-        // A folder without blocks may be another program's.
-        if (!tenant.live().isEmpty() || !tenant.expired().isEmpty()) {
-            measured.add(tenant.id());
-        }
-        if (measured.contains(tenant.id())) {
-            measureHolds(tenant.id(), tenant.failed());
-        }
+        measureHolds(tenant.id(), tenant.failed());
         if (deletes && !tenant.policy().disabled()) {
             logSpared(tenant);
             delete(tenant, plan);
@@ -285,6 +279,10 @@ public final class Retention {
     }
 
     private void measureHolds(TenantId tenant, FailedBlocks failed) throws IOException {
+        if (context.blocks().blocks(tenant).isEmpty() && !measured.contains(tenant)) {
+            return; // the folder may be another program's
+        }
+        measured.add(tenant);
         List<Expired> blocks = expired.of(tenant, context.blocks().blocks(tenant), failed);
         for (RetentionState.Cause cause : RetentionState.Cause.values()) {
             List<BlockMeta> held = new ArrayList<>();

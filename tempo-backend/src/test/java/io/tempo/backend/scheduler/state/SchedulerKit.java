@@ -64,6 +64,7 @@ public final class SchedulerKit {
     public final ScriptedRecentSpans recent = new ScriptedRecentSpans();
 
     // These take effect in the next context.
+    public int maxJobsPerTenant = 1;
     public long maxBytes;
     public Duration bulkDeleteDelay = Duration.ofDays(1);
     public boolean monolithic = true;
@@ -103,7 +104,7 @@ public final class SchedulerKit {
                 new SchedulerSettings(
                         new MergeLimits(hour, 1000, 1 << 30, 2, 4, 3),
                         SchedulerSettings.MANY_BLOCKS,
-                        /* maxJobsPerTenant= */ 1,
+                        maxJobsPerTenant,
                         /* minCycleInterval= */ minute,
                         /* receivedBlocksInterval= */ minute,
                         /* deadJobTimeout= */ hour,

@@ -105,6 +105,21 @@ final class SharedBucketTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"", "PAR1 and the beginning of a page"})
+    void aDataFileThatIsCutOffCountsAsOurs(String content) throws IOException {
+        objects.put(FOLDER + "data.parquet", content.getBytes(UTF_8));
+        pollLater(true);
+        assertThat(keys()).isEmpty();
+    }
+
+    @Test
+    void aTenantWithAnUnreadableIndexDoesNotCountAsEmpty() throws IOException {
+        put(FOLDER + "bloom-0", "a/index.pb.zst");
+        pollLater(true);
+        assertThat(keys()).hasSize(2);
+    }
+
+    @ParameterizedTest
     @ValueSource(chars = {'1', 'E'})
     void aParquetFileWithOtherColumnsOrWithEncryptionIsKept(char endOfMagic) throws IOException {
         SchemaNode price =
