@@ -97,6 +97,19 @@ public final class BlockMetaJson {
     }
 
     /**
+     * Whether bytes are a JSON document of another kind: complete and not empty, but without the
+     * keys that name a block. Damage to a meta does not produce that.
+     */
+    public static boolean isOtherDocument(byte[] json) {
+        try {
+            JsonNode node = Json.MAPPER.readTree(json);
+            return !node.isEmpty() && !node.has("blockID") && !node.has("tenantID");
+        } catch (IOException notJson) {
+            return false;
+        }
+    }
+
+    /**
      * Reads a parsed {@code meta.json}.
      *
      * @throws IOException as {@link #read}

@@ -16,6 +16,7 @@ import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.parquet.ParquetException;
 import io.tempo.core.parquet.ParquetFile;
 import io.tempo.core.parquet.RangeReader;
+import io.tempo.core.storage.ForbiddenObjectException;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.ObjectKeys;
@@ -67,6 +68,9 @@ public final class BlockStore implements AutoCloseable {
     public static final String DATA = BlockSource.DATA_OBJECT_NAME;
     public static final String INDEX = "index";
     public static final String BLOOM_PREFIX = "bloom-";
+
+    /** Every finished block has it. */
+    static final String FIRST_BLOOM = BLOOM_PREFIX + 0;
     public static final String NO_COMPACT_FLAG = "nocompact.flg";
 
     /** The index that lets queries skip or answer a block. Not of Tempo's format. */
@@ -167,9 +171,26 @@ public final class BlockStore implements AutoCloseable {
         return tenants;
     }
 
-    /** The blocks of a tenant, by one listing. */
+    /** The blocks of a tenant, by one listing, without the folders of other programs. */
     public BlockIds list(TenantId tenant) throws IOException {
-        return TenantListing.of(objects, tenant).ids();
+        TenantListing listing = TenantListing.of(objects, tenant);
+        BlockIds ids = listing.ids();
+        for (UUID id : listing.havingWithout(META, FIRST_BLOOM)) {
+            if (hasForeignMeta(tenant, id)) {
+                ids.live().remove(id);
+            }
+        }
+        return ids;
+    }
+
+    /** Whether a folder has another program's {@code meta.json}, which is a common name. */
+    boolean hasForeignMeta(TenantId tenant, UUID folder) throws IOException {
+        try {
+            return BlockMetaJson.isOtherDocument(objects.get(key(tenant, folder, META)))
+                    && !has(tenant, folder, FIRST_BLOOM);
+        } catch (NoSuchObjectException | ForbiddenObjectException unknown) {
+            return false;
+        }
     }
 
     /**

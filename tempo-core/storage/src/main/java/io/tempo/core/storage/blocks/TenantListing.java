@@ -29,6 +29,7 @@ public final class TenantListing {
                     BlockStore.COMPACTED_META,
                     BlockStore.META_COPY,
                     BlockStore.DATA,
+                    BlockStore.FIRST_BLOOM,
                     BlockStore.SUCCESSOR,
                     BlockStore.RESTORED);
 
@@ -83,8 +84,8 @@ public final class TenantListing {
     }
 
     /**
-     * A new set of the blocks that have an object: one of their metas, their data file, or the
-     * marker of a successor or of a restored block.
+     * A new set of the blocks that have an object: one of their metas, their data file, their first
+     * bloom filter, or the marker of a successor or of a restored block.
      */
     public Set<UUID> having(String name) {
         if (!NOTED.contains(name)) {

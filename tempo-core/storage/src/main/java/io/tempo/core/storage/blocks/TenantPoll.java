@@ -446,7 +446,9 @@ final class TenantPoll {
             found.forbidden.add(e);
             leaveOut(tenant, id, e, found);
         } catch (DamagedBlockException e) {
-            leaveOut(tenant, id, e, found);
+            if (!store.hasForeignMeta(tenant, id)) {
+                leaveOut(tenant, id, e, found);
+            }
         }
     }
 
@@ -502,7 +504,7 @@ final class TenantPoll {
             folders.add(BlockStore.blockOf(object.key()).orElseThrow());
         }
         for (UUID folder : folders) {
-            if (!store.hasForeignData(tenant, folder)) {
+            if (!store.hasForeignMeta(tenant, folder) && !store.hasForeignData(tenant, folder)) {
                 store.delete(tenant, folder);
                 LOG.info("deleted the remains of block {} of empty tenant {}", folder, tenant);
             }
