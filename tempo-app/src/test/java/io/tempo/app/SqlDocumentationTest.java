@@ -83,8 +83,9 @@ class SqlDocumentationTest {
         String id = GoldenBlock.put(folder, "vParquet5").get("blockID").textValue();
         GoldenBlock.put(folder, "vParquet4"); // is left out
         Path storage = folder.resolve("blocks");
-        convert(id, storage, "event.exception.type,span.http.route,resource.host.name");
-        convert(id, storage, "");
+        String copy =
+                convert(id, storage, "event.exception.type,span.http.route,resource.host.name");
+        convert(copy, storage, "");
         try (Sql sql = new Sql()) {
             sql.run(blocks(storage));
             assertThat(sql.run("select count(*), count(distinct span_id) from spans"))
@@ -98,8 +99,8 @@ class SqlDocumentationTest {
         return sql.run("select count(distinct span_id) from spans").getFirst();
     }
 
-    /** Puts another block of the same traces beside the first. */
-    private void convert(String id, Path storage, String columns) throws IOException {
+    /** Puts another block of the same traces beside the first, and returns its ID. */
+    private String convert(String id, Path storage, String columns) throws IOException {
         Path converted = Files.createTempDirectory(folder, "converted");
         Outcome outcome =
                 Outcome.of(
@@ -112,9 +113,9 @@ class SqlDocumentationTest {
         assertThat(outcome.code()).as(outcome.err()).isZero();
         Path tenant = converted.resolve("single-tenant");
         try (var blocks = Files.list(tenant)) {
-            for (Path block : blocks.toList()) {
-                Files.move(block, storage.resolve("single-tenant").resolve(block.getFileName()));
-            }
+            Path block = blocks.findFirst().orElseThrow();
+            Files.move(block, storage.resolve("single-tenant").resolve(block.getFileName()));
+            return block.getFileName().toString();
         }
     }
 }
