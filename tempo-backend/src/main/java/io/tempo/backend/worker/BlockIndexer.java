@@ -10,6 +10,7 @@ import io.tempo.core.files.FileFailure;
 import io.tempo.core.index.IndexEntry;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.index.copies.TraceCopiesPart;
+import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.index.search.Omissions;
 import io.tempo.core.model.SizeSettings;
 import io.tempo.core.model.TraceIds;
@@ -112,7 +113,17 @@ public final class BlockIndexer {
     }
 
     private void reportOmissions(IndexEntry index) throws IOException {
-        List<String> fields = Omissions.fields(store.open(index));
+        IndexFile file = store.open(index);
+        if (Omissions.hasUnnamed(file)) {
+            omittedFields.increment();
+            warnings.warn(
+                    index.tenant(),
+                    "The block of the index {} has too many attribute keys to index them all, so"
+                            + " searches by attribute scan it. Check whether an application puts"
+                            + " IDs into keys",
+                    index.key());
+        }
+        List<String> fields = Omissions.fields(file);
         omittedFields.increment(fields.size());
         if (!fields.isEmpty()) {
             warnings.warn(

@@ -6,14 +6,15 @@ import io.tempo.core.model.ValueType;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.IntSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SequencedMap;
-import java.util.Set;
+import java.util.function.IntConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -43,8 +44,7 @@ public final class SpanTable implements TraceTable {
     private final TraceLayout layout;
     private final Map<NumberField, long[]> numbers = new EnumMap<>(NumberField.class);
     private final Map<StringField, StringColumn> texts = new EnumMap<>(StringField.class);
-    private final Map<AttributeScope, Map<String, Integer>> keys =
-            new EnumMap<>(AttributeScope.class);
+    private final Map<AttributeScope, Keys> keys = new EnumMap<>(AttributeScope.class);
     private final Map<AttributeScope, SequencedMap<String, AttributeColumn>> attributes =
             new EnumMap<>(AttributeScope.class);
     private final Map<AttributeScope, AttributeIndex> indexes = new EnumMap<>(AttributeScope.class);
@@ -203,7 +203,7 @@ public final class SpanTable implements TraceTable {
 
     @Override
     public synchronized AttributeColumn attribute(AttributeScope scope, String key) {
-        Integer keyId = keys(scope).get(key);
+        Integer keyId = keyId(scope, key);
         if (keyId == null) {
             return null;
         }
@@ -219,7 +219,7 @@ public final class SpanTable implements TraceTable {
 
     @Override
     public synchronized AttributeEntries attributeEntries(AttributeScope scope, String key) {
-        Integer keyId = keys(scope).get(key);
+        Integer keyId = keyId(scope, key);
         if (keyId == null || isServiceName(scope, keyId)) {
             return TraceTable.super.attributeEntries(scope, key);
         }
@@ -234,8 +234,22 @@ public final class SpanTable implements TraceTable {
     }
 
     @Override
-    public synchronized Set<String> attributeKeys(AttributeScope scope) {
-        return Collections.unmodifiableSet(keys(scope).keySet());
+    public void visitAttributeKeys(AttributeScope scope, Predicate<String> visitor) {
+        int[] ids;
+        boolean lacksService;
+        // Other queries share this table, and the visitor may take long.
+        synchronized (this) {
+            ids = keys(scope).ids;
+            lacksService = Objects.equals(keyId(scope, SERVICE_NAME), NO_KEY);
+        }
+        for (int id : ids) {
+            if (!visitor.test(c.strings.text(id))) {
+                return;
+            }
+        }
+        if (lacksService) {
+            var _ = visitor.test(SERVICE_NAME);
+        }
     }
 
     @Override
@@ -277,7 +291,7 @@ public final class SpanTable implements TraceTable {
 
     /** Cheaper than {@link #attributeEntries} for a few keys, and keeps nothing. */
     private AttributeEntries spanEntries(String key) {
-        Integer id = keys(AttributeScope.SPAN).get(key);
+        Integer id = keyId(AttributeScope.SPAN, key);
         return id == null ? null : AttributeEntries.of(loadAttribute(AttributeScope.SPAN, id));
     }
 
@@ -390,7 +404,7 @@ public final class SpanTable implements TraceTable {
 
     private boolean isServiceName(AttributeScope scope, int key) {
         return scope == AttributeScope.RESOURCE
-                && key == keys(scope).getOrDefault(SERVICE_NAME, NO_KEY);
+                && Objects.equals(key, keyId(scope, SERVICE_NAME));
     }
 
     /** Gives resources without a service name an empty one. */
@@ -475,15 +489,24 @@ public final class SpanTable implements TraceTable {
         return new AttributeColumn(types, values, c.strings, c.elements);
     }
 
-    /** Ids of the keys that owners of the table have. */
-    private Map<String, Integer> keys(AttributeScope scope) {
+    /** The string ids of the keys that owners of the table have, in the order of their first use. */
+    private record Keys(int[] ids, StringIndex index) {}
+
+    private Keys keys(AttributeScope scope) {
         return keys.computeIfAbsent(scope, this::collectKeys);
     }
 
-    private Map<String, Integer> collectKeys(AttributeScope scope) {
+    /** Null if no owner has the key. A resource always has a service, if need be with {@link #NO_KEY}. */
+    private Integer keyId(AttributeScope scope, String key) {
+        int id = keys(scope).index.find(key.getBytes(StandardCharsets.UTF_8));
+        boolean isService = scope == AttributeScope.RESOURCE && layout.resourceGroupCount > 0 && key.equals(SERVICE_NAME);
+        return id == NO_KEY && !isService ? null : id;
+    }
+
+    private Keys collectKeys(AttributeScope scope) {
         AttributeColumns a = attributesOf(scope);
         long[] seen = new long[(c.strings.size() + 63) >>> 6];
-        Map<String, Integer> found = new LinkedHashMap<>();
+        IntStream.Builder found = IntStream.builder();
         switch (scope) {
             case SPAN -> {
                 if (hasAllSpans()) {
@@ -494,35 +517,31 @@ public final class SpanTable implements TraceTable {
             }
             case EVENT -> collect(a, events(), events().length, seen, found);
             case LINK -> collect(a, links(), links().length, seen, found);
-            case RESOURCE -> {
-                int[] groups = layout.groupResource;
-                collect(a, groups, layout.resourceGroupCount, seen, found);
-                if (layout.resourceGroupCount > 0) {
-                    found.putIfAbsent(SERVICE_NAME, NO_KEY);
-                }
-            }
-            case INSTRUMENTATION -> {
-                int[] groups = layout.groupScope;
-                collect(a, groups, layout.scopeGroupCount, seen, found);
-            }
+            case RESOURCE -> collect(a, layout.groupResource, layout.resourceGroupCount, seen, found);
+            case INSTRUMENTATION -> collect(a, layout.groupScope, layout.scopeGroupCount, seen, found);
         }
-        return found;
+        int[] ids = found.build().toArray();
+        StringIndex index = new StringIndex(c.strings, ids.length);
+        for (int id : ids) {
+            index.add(id);
+        }
+        return new Keys(ids, index);
     }
 
     private void collect(
-            AttributeColumns a, int[] owners, int count, long[] seen, Map<String, Integer> found) {
+            AttributeColumns a, int[] owners, int count, long[] seen, IntConsumer found) {
         for (int i = 0; i < count; i++) {
             collectEntries(a, a.start()[owners[i]], a.start()[owners[i] + 1], seen, found);
         }
     }
 
     private void collectEntries(
-            AttributeColumns a, int from, int to, long[] seen, Map<String, Integer> found) {
+            AttributeColumns a, int from, int to, long[] seen, IntConsumer found) {
         for (int e = from; e < to; e++) {
             int key = a.key()[e];
             if ((seen[key >>> 6] & 1L << key) == 0) {
                 seen[key >>> 6] |= 1L << key;
-                found.put(c.strings.text(key), key);
+                found.accept(key);
             }
         }
     }

@@ -13,7 +13,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
@@ -459,11 +458,6 @@ public final class TableWithoutLogs implements TraceTable {
         }
         return new AttributeEntries(
                 count, kept, types, values, entries.strings(), entries.elements());
-    }
-
-    @Override
-    public Set<String> attributeKeys(AttributeScope scope) {
-        return stored.attributeKeys(scope);
     }
 
     @Override

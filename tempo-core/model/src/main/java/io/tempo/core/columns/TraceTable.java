@@ -7,6 +7,7 @@ import io.tempo.core.model.ValueType;
 
 import java.util.BitSet;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -117,21 +118,22 @@ public interface TraceTable {
         return column == null ? null : AttributeEntries.of(column);
     }
 
-    /** Every key that some owner of the scope has. */
-    Set<String> attributeKeys(AttributeScope scope);
-
-    /**
-     * Passes the {@link #attributeKeys} to a visitor until it returns false, some perhaps
-     * repeatedly. A block does not hold them all for this, which matters if keys contain IDs.
-     */
-    default void visitAttributeKeys(AttributeScope scope, Predicate<String> visitor) {
-        for (String key : attributeKeys(scope)) {
-            if (!visitor.test(key)) {
-                return;
-            }
-        }
+    /** Every key that some owner of the scope has, for a table that is known to be small. */
+    default Set<String> attributeKeys(AttributeScope scope) {
+        return attributeKeys(scope, _ -> true, Integer.MAX_VALUE);
     }
 
+    /** The first {@code max} wanted keys that some owner of the scope has. */
+    default Set<String> attributeKeys(AttributeScope scope, Predicate<String> wanted, int max) {
+        Set<String> keys = new LinkedHashSet<>();
+        visitAttributeKeys(scope, key -> !wanted.test(key) || (keys.add(key) && keys.size() < max));
+        return keys;
+    }
+    /**
+     * Passes each key that some owner of the scope has to a visitor, until that returns false.
+     * No table holds them all as objects, which matters if keys contain IDs.
+     */
+    void visitAttributeKeys(AttributeScope scope, Predicate<String> visitor);
     /**
      * Whether some owner may have this text as (an element of) its value of the attribute. May say
      * yes wrongly, never no; a cheap check before any column is loaded.

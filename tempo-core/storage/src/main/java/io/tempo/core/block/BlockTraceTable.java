@@ -25,11 +25,9 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -253,26 +251,14 @@ final class BlockTraceTable implements TraceTable {
     }
 
     @Override
-    public Set<String> attributeKeys(AttributeScope scope) {
-        Set<String> keys = new LinkedHashSet<>();
-        visitAttributeKeys(
-                scope,
-                key -> {
-                    keys.add(key);
-                    return true;
-                });
-        return keys;
-    }
-
-    @Override
     public void visitAttributeKeys(AttributeScope scope, Predicate<String> visitor) {
         if (scope == AttributeScope.LINK && schema.spanLinks >= 0) {
             SpanColumns links = encodedLinks();
+            BitSet keys = new BitSet();
             for (int a = 0; a < links.linkAttributes.start()[links.linkCount()]; a++) {
-                if (!visitor.test(links.strings.text(links.linkAttributes.key()[a]))) {
-                    return;
-                }
+                keys.set(links.linkAttributes.key()[a]);
             }
+            var _ = keys.stream().mapToObj(links.strings::text).allMatch(visitor);
             return;
         }
         read(

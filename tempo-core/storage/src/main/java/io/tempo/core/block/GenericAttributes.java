@@ -1,8 +1,8 @@
 package io.tempo.core.block;
 
 import io.tempo.core.block.BlockSchema.AttributeLeaves;
-import io.tempo.core.columns.ByteDictionary;
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.columns.StringIndex;
 import io.tempo.core.model.ValueType;
 import io.tempo.core.parquet.LeafData;
 
@@ -34,7 +34,7 @@ final class GenericAttributes {
 
     final ByteStrings keys;
 
-    private final KeyFinder keyFinder;
+    private final StringIndex keyIndex;
 
     /** Definition levels of the keys; null if every entry has a key. */
     final byte[] keyDefinition;
@@ -76,9 +76,9 @@ final class GenericAttributes {
         this.start = start;
         this.count = key == null ? 0 : key.valueCount();
         this.keys = key == null ? ByteStrings.EMPTY : key.strings();
-        this.keyFinder = new KeyFinder(keys);
+        this.keyIndex = new StringIndex(keys, keys.size());
         this.keyDefinition = key == null || key.entries() == count ? null : key.definition();
-        this.keyIds = key == null ? new int[0] : distinct(key.ids(), count, keys);
+        this.keyIds = key == null ? new int[0] : distinct(key.ids());
     }
 
     /**
@@ -99,7 +99,7 @@ final class GenericAttributes {
 
     /** The id of a key, or -1 if no owner has it. */
     int findKey(byte[] key) {
-        return keyFinder.find(key);
+        return keyIndex.find(key);
     }
 
     /** Decodes the values. */
@@ -208,27 +208,15 @@ final class GenericAttributes {
         return null;
     }
 
-    /** The ids with those of equal strings made equal; a dictionary has none. */
-    private static int[] distinct(int[] ids, int count, ByteStrings strings) {
-        ByteDictionary seen = new ByteDictionary(strings.size());
-        int[] canonical = null;
-        int[] firstWith = new int[strings.size() + 1];
-        Arrays.fill(firstWith, -1);
-        for (int id = 0; id < strings.size(); id++) {
-            int known = seen.intern(strings.bytes(), strings.offset(id), strings.length(id));
-            if (firstWith[known] < 0) {
-                firstWith[known] = id;
-            } else if (canonical == null) {
-                canonical = new int[strings.size()];
-                for (int i = 0; i < id; i++) {
-                    canonical[i] = i;
-                }
-            }
-            if (canonical != null) {
-                canonical[id] = firstWith[known];
-            }
+    /** Indexes the keys, and returns the ids with those of equal strings made equal; a dictionary has none. */
+    private int[] distinct(int[] ids) {
+        int[] canonical = new int[keys.size()];
+        boolean hasRepeats = false;
+        for (int id = 0; id < canonical.length; id++) {
+            canonical[id] = keyIndex.add(id);
+            hasRepeats |= canonical[id] != id;
         }
-        if (canonical == null) {
+        if (!hasRepeats) {
             return ids;
         }
         int[] same = new int[count];

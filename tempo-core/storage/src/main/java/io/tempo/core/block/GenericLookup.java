@@ -130,6 +130,11 @@ final class GenericLookup {
         return new GenericLookup(rows, leaves, ownerLevel, keys);
     }
 
+    /** The first of the {@link #keys} with these bytes; -1 if there is none. */
+    int idOf(byte[] key) {
+        return keys.findKey(key);
+    }
+
     /** All keys that some owner has. */
     ByteStrings keys() {
         return keys.keys;

@@ -14,9 +14,11 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 
@@ -114,23 +116,29 @@ final class TableAttributes {
 
     /** As {@link TraceTable#visitAttributeKeys}. */
     void visitKeys(Predicate<String> visitor) throws IOException {
-        ByteStrings generically = dictionary(leaves.key());
-        if (generically == null && rows.mayHaveValues(leaves.key())) {
-            generically = generic().keys();
-        }
-        for (int id = 0; generically != null && id < generically.size(); id++) {
-            if (!visitor.test(generically.text(id))) {
-                return;
-            }
-        }
+        Set<String> ownKeys = new LinkedHashSet<>();
         for (AttributeLeaf leaf : own) {
-            if (hasValue(leaf.leaf()) && !visitor.test(leaf.key())) {
-                return;
+            if (hasValue(leaf.leaf())) {
+                ownKeys.add(leaf.key());
             }
         }
         if (rows.rows() > 0 && rows.mayHaveValues(serviceNameLeaf)) {
-            var _ = visitor.test(TraceTable.SERVICE_NAME);
+            ownKeys.add(TraceTable.SERVICE_NAME);
         }
+        ByteStrings generically = dictionary(leaves.key());
+        // Without a dictionary, a key is listed once for each attribute.
+        boolean repeats = generically == null && rows.mayHaveValues(leaves.key());
+        generically = repeats ? generic().keys() : generically;
+        for (int id = 0; generically != null && id < generically.size(); id++) {
+            if (!repeats || generic().idOf(generically.get(id)) == id) {
+                String key = generically.text(id);
+                ownKeys.remove(key);
+                if (!visitor.test(key)) {
+                    return;
+                }
+            }
+        }
+        var _ = ownKeys.stream().allMatch(visitor);
     }
 
     /** Whether some owner may have the text as, or in, its value. */

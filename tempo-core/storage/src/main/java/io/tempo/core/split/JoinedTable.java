@@ -6,7 +6,10 @@ import static io.tempo.core.model.AttributeScope.LINK;
 import static io.tempo.core.model.AttributeScope.RESOURCE;
 import static io.tempo.core.model.AttributeScope.SPAN;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.tempo.core.columns.ByteDictionary;
+import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.NestedSets;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceSummaries;
@@ -30,14 +33,13 @@ import java.util.BitSet;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -365,10 +367,17 @@ public final class JoinedTable implements TraceTable {
     }
 
     @Override
-    public Set<String> attributeKeys(AttributeScope scope) {
-        Set<String> keys = new LinkedHashSet<>();
-        fragments.forEach(fragment -> keys.addAll(fragment.attributeKeys(scope)));
-        return keys;
+    public void visitAttributeKeys(AttributeScope scope, Predicate<String> visitor) {
+        ByteDictionary keys = new ByteDictionary(16);
+        for (TraceTable fragment : fragments) {
+            // A dictionary has the empty string from the start, so each key gets a prefix.
+            fragment.visitAttributeKeys(scope, key -> keys.intern(("." + key).getBytes(UTF_8)) > 0);
+        }
+        ByteStrings distinct = keys.strings();
+        var _ =
+                IntStream.range(1, distinct.size())
+                        .mapToObj(id -> distinct.text(id).substring(1))
+                        .allMatch(visitor);
     }
 
     @Override

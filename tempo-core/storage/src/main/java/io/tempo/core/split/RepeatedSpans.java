@@ -102,15 +102,19 @@ final class RepeatedSpans {
     private static long[] ofAttributes(TraceTable table, AttributeScope scope, int owners) {
         long[] hashes = new long[owners];
         table.readAhead(List.of(new TableColumn.AllAttributes(scope)));
-        long keyNumber = 0;
-        for (String key : table.attributeKeys(scope)) {
-            AttributeEntries entries = table.attributeEntries(scope, key);
-            keyNumber++;
-            for (int row = 0; entries != null && row < entries.count(); row++) {
-                int owner = entries.owners()[row];
-                hashes[owner] = mixValue(SeededHash.mix(hashes[owner], keyNumber), entries, row);
-            }
-        }
+        long[] keyNumber = {0};
+        table.visitAttributeKeys(
+                scope,
+                key -> {
+                    AttributeEntries entries = table.attributeEntries(scope, key);
+                    keyNumber[0]++;
+                    for (int row = 0; entries != null && row < entries.count(); row++) {
+                        int owner = entries.owners()[row];
+                        hashes[owner] =
+                                mixValue(SeededHash.mix(hashes[owner], keyNumber[0]), entries, row);
+                    }
+                    return true;
+                });
         table.releaseAttributes(scope);
         return hashes;
     }

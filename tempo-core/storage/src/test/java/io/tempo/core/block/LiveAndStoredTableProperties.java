@@ -15,6 +15,7 @@ import io.tempo.core.model.ValueType;
 import io.tempo.core.testing.GoldenSpans;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.RandomTraces;
+import io.tempo.core.testing.TestSpans;
 import io.tempo.core.testing.Traces;
 
 import net.jqwik.api.Example;
@@ -50,6 +51,31 @@ class LiveAndStoredTableProperties {
         BlockVersion version =
                 random.nextBoolean() ? BlockVersion.VPARQUET5 : BlockVersion.VPARQUET4;
         assertSame(Traces.columns(requests), version, false);
+    }
+
+    /** Keys that seldom repeat are stored without a dictionary. */
+    @Example
+    void eachKeyIsVisitedOnce() throws IOException {
+        for (int count : new int[] {10, 150_000}) {
+            TestSpans spans = new TestSpans();
+            List<String> keys = new ArrayList<>(List.of("shared"));
+            spans.service("shop");
+            for (int span = 1; span <= count; span++) {
+                keys.add("key.with.an.id." + span);
+                spans.begin(span % 7 + 1, span, 0).attribute("shared", (long) span);
+                spans.attribute(keys.getLast(), 1L).end();
+            }
+            MemoryBlock block = new MemoryBlock();
+            BlockSpec spec = BlockSpec.of(new UUID(1, 2), "t", BlockVersion.VPARQUET5);
+            BlockMeta meta = BlockWriter.write(spans.columns(), spec, block);
+            TraceTable stored = BlockReader.open(meta, block).table(0);
+            for (TraceTable table : List.of(new SpanTable(spans.columns()), stored)) {
+                List<String> visited = new ArrayList<>();
+                table.visitAttributeKeys(AttributeScope.SPAN, visited::add);
+                assertThat(visited.stream().sorted().toList())
+                        .isEqualTo(keys.stream().sorted().toList());
+            }
+        }
     }
 
     private static void assertSame(SpanColumns columns, BlockVersion version, boolean attributes)

@@ -41,6 +41,9 @@ import java.util.stream.Stream;
  */
 final class SpanTexts {
 
+    /** The most keys that are tried for one purpose. More of them can only contain IDs. */
+    private static final int MAX_KEYS = 256;
+
     /**
      * The attribute keys that {@link #readAhead} fetches. A key that is missing here is still read,
      * but costs another round trip to object storage.
@@ -159,10 +162,8 @@ final class SpanTexts {
                                 StringField.LINK_SPAN_ID));
         columns.addAll(Background.COLUMNS);
         for (AttributeScope scope : List.of(AttributeScope.SPAN, AttributeScope.EVENT)) {
-            for (String key : table.attributeKeys(scope)) {
-                if (DESCRIBING_KEYS.contains(key)) {
-                    columns.add(new TableColumn.Attribute(scope, key, true));
-                }
+            for (String key : table.attributeKeys(scope, DESCRIBING_KEYS::contains, MAX_KEYS)) {
+                columns.add(new TableColumn.Attribute(scope, key, true));
             }
         }
         table.readAhead(columns);
@@ -259,8 +260,12 @@ final class SpanTexts {
     String messageMark(int span) {
         if (markKeys == null) {
             markKeys =
-                    table.attributeKeys(AttributeScope.SPAN).stream()
-                            .filter(Conventions.MESSAGE_MARK.asMatchPredicate())
+                    table
+                            .attributeKeys(
+                                    AttributeScope.SPAN,
+                                    Conventions.MESSAGE_MARK.asMatchPredicate(),
+                                    MAX_KEYS)
+                            .stream()
                             .sorted()
                             .toList();
         }
@@ -413,8 +418,10 @@ final class SpanTexts {
     Value reasonOf(int event) {
         if (reasonKeys == null) {
             reasonKeys =
-                    table.attributeKeys(AttributeScope.EVENT).stream()
-                            .filter(REASON_KEY.asMatchPredicate())
+                    table
+                            .attributeKeys(
+                                    AttributeScope.EVENT, REASON_KEY.asMatchPredicate(), MAX_KEYS)
+                            .stream()
                             .sorted()
                             .toList();
         }

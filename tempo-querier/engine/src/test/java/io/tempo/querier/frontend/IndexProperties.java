@@ -15,6 +15,7 @@ import io.tempo.core.block.BlockVersion;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.IndexEntry;
+import io.tempo.core.index.file.IndexPart;
 import io.tempo.core.index.search.IndexPredicates;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.memory.MemoryPool;
@@ -22,6 +23,7 @@ import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.TestBlocks;
+import io.tempo.core.testing.TestSpans;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.core.traceql.TraceQlException;
@@ -42,6 +44,7 @@ import io.tempo.querier.job.TagNamesTask;
 import io.tempo.querier.job.TagValuesTask;
 import io.tempo.querier.remote.Wire;
 
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
@@ -113,6 +116,64 @@ final class IndexProperties {
             }
         }
         Statistics.coverage(divided -> divided.check(true).percentage(p -> p > 20));
+    }
+
+    /** The second block has few keys, so the day file covers only one of its members. */
+    @Example
+    void keysBeyondTheLimitOfAnIndexAreFoundByScanning() throws Exception {
+        int keys = IndexPart.MAX_KEYS + 5000;
+        long start = RandomBlocks.START;
+        long[] window = {start, start + 3_600_000_000_000L};
+        IndexKit kit = new IndexKit();
+        for (int count : new int[] {keys, 100}) {
+            TestSpans spans = new TestSpans();
+            spans.service("web");
+            for (int first = 0; first < count; first += 100) {
+                spans.begin(count + first, 1, 0).name("GET").time(start + first + 1, 1000);
+                for (int key = first; key < first + 100; key++) {
+                    spans.attribute("k" + key, "v" + key + "x");
+                }
+                spans.end();
+            }
+            kit.index(kit.write(spans.columns()), MEMORY_BYTES);
+        }
+        for (boolean hasDayFile : new boolean[] {false, true}) {
+            if (hasDayFile) {
+                kit.writeDayFiles(MEMORY_BYTES);
+            }
+            kit.publish();
+            try (IndexKit.Server server = kit.server()) {
+                for (int key : new int[] {0, keys / 2, keys - 1}) {
+                    for (String filter :
+                            List.of(
+                                    "{ span.k# = `v#x` }",
+                                    "{ .k# =~ `v.*` }",
+                                    "{ span.k# != nil }",
+                                    "{ words(`v#x`) }")) {
+                        String query = filter.replace("#", Integer.toString(key));
+                        assertThat(list(server, query, window, 10))
+                                .as(query)
+                                .hasSize(key == 0 ? 2 : 1);
+                        compare(
+                                server.frontend,
+                                metrics(query + " | rate()", new Random(key), window));
+                    }
+                    String grouped = "{ } | rate() by (span.k" + key + ")";
+                    compare(server.frontend, metrics(grouped, new Random(key), window));
+                }
+                TagNamesTask names =
+                        new TagNamesTask(
+                                EnumSet.of(AttributeScope.SPAN),
+                                SpanFilter.ALL,
+                                0,
+                                0,
+                                window[0],
+                                window[1],
+                                true);
+                var answer = server.frontend.tagNames(FrontendKit.query(), names, unwanted());
+                assertThat(answer.found().names().get(AttributeScope.SPAN)).hasSize(keys);
+            }
+        }
     }
 
     /** The scans of a long list read all their matches; those of a short one may only rank them. */

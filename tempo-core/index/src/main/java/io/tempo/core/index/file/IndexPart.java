@@ -9,6 +9,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 
 /**
  * One kind of content of index files: how it is made from a block, and merged for a day. A part
@@ -16,6 +17,10 @@ import java.util.Objects;
  * no state.
  */
 public interface IndexPart {
+
+    /** The most keys of one scope that are indexed in a row group. Queries scan for the others. */
+    int MAX_KEYS = 20_000;
+
     /**
      * Begins the part for a finished block.
      *
@@ -53,7 +58,11 @@ public interface IndexPart {
         }
         spans.releaseIntrinsics();
         for (AttributeScope scope : AttributeScope.values()) {
-            for (String key : table.attributeKeys(scope)) {
+            Set<String> keys = table.attributeKeys(scope, _ -> true, MAX_KEYS);
+            if (keys.size() == MAX_KEYS) {
+                builders.forEach(Builder::omitAttributes);
+            }
+            for (String key : keys) {
                 TraceTable.AttributeEntries entries =
                         Objects.requireNonNullElse(
                                 table.attributeEntries(scope, key),
@@ -89,6 +98,9 @@ public interface IndexPart {
         /** Adds an attribute of that row group. The entries are valid only during the call. */
         default void addAttribute(
                 AttributeScope scope, String key, TraceTable.AttributeEntries entries) {}
+
+        /** Notes that the row group has attributes which are not added. */
+        default void omitAttributes() {}
 
         /** Ends that row group. */
         default void endRowGroup(IndexWriter out) throws IOException {}

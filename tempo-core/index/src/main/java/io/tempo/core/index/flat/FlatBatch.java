@@ -13,7 +13,7 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -212,8 +212,8 @@ final class FlatBatch implements TraceTable {
 
     /** Returns only the keys that the flat table stores. */
     @Override
-    public Set<String> attributeKeys(AttributeScope scope) {
-        return pages.keys(scope, rowsByChunk.keySet());
+    public void visitAttributeKeys(AttributeScope scope, Predicate<String> visitor) {
+        var _ = pages.keys(scope, rowsByChunk.keySet()).stream().allMatch(visitor);
     }
 
     @Override

@@ -221,6 +221,10 @@ final class FlatTableBuilder {
         }
     }
 
+    void omitAttributes() {
+        isComplete = false;
+    }
+
     private void addEntries(AttributeScope scope, String key, AttributeEntries entries) {
         Optional<String> name = FlatColumns.name(scope, key);
         if (name.isEmpty() || entries.count() == 0) {

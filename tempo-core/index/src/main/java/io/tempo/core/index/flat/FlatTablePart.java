@@ -70,6 +70,11 @@ public final class FlatTablePart implements IndexPart {
             }
 
             @Override
+            public void omitAttributes() {
+                current.omitAttributes();
+            }
+
+            @Override
             public void endRowGroup(IndexWriter out) throws IOException {
                 out.headPage(
                         part, current.write(out, LEAST_BYTES + share + out.unusedBytes()).encode());

@@ -11,7 +11,7 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -114,8 +114,8 @@ public final class RowTable implements TraceTable, ComputedFields {
     }
 
     @Override
-    public Set<String> attributeKeys(AttributeScope scope) {
-        return attributes.keySet();
+    public void visitAttributeKeys(AttributeScope scope, Predicate<String> visitor) {
+        var _ = attributes.keySet().stream().allMatch(visitor);
     }
 
     @Override

@@ -18,13 +18,16 @@ public final class Omissions {
 
     private Omissions() {}
 
-    /** The fields whose values cannot be looked up in some row group, sorted. */
+    /** Whether the file has too many fields to name them, and lacks the values of some. */
+    public static boolean hasUnnamed(IndexFile file) throws IOException {
+        Summary summary = Summary.of(file);
+        return summary.fields().isEmpty()
+                && summary.coverage().values().cardinality() < file.rowGroups();
+    }
+
+    /** The named fields whose values cannot be looked up in some row group, sorted. */
     public static List<String> fields(IndexFile file) throws IOException {
         Summary summary = Summary.of(file);
-        if (summary.fields().isEmpty()
-                && summary.coverage().values().cardinality() < file.rowGroups()) {
-            return List.of("some of its many fields");
-        }
         return summary.fields().keySet().stream()
                 .filter(name -> !rowGroups(summary, name).isEmpty())
                 .sorted()

@@ -77,6 +77,7 @@ final class ValuesBuilder implements IndexPart.Builder {
             new EnumMap<>(AttributeScope.class);
     private int rowGroup;
     private TraceTable table;
+    private boolean hasAllAttributes;
 
     /** Whether the current row group is divided into stripes. */
     private boolean isStriped;
@@ -109,6 +110,7 @@ final class ValuesBuilder implements IndexPart.Builder {
         coverage.tags().set(rowGroup, isRegular);
         coverage.striped().set(rowGroup, isStriped);
 
+        hasAllAttributes = true;
         ofFields.clear();
         fields.clear();
         ownerStripes.clear();
@@ -134,6 +136,13 @@ final class ValuesBuilder implements IndexPart.Builder {
     }
 
     @Override
+    public void omitAttributes() {
+        hasAllAttributes = false;
+        summary.coverage().fields().clear(rowGroup);
+        summary.coverage().tags().clear(rowGroup);
+    }
+
+    @Override
     public void endRowGroup(IndexWriter out) throws IOException {
         Coverage coverage = summary.coverage();
 
@@ -141,7 +150,8 @@ final class ValuesBuilder implements IndexPart.Builder {
                 block.meta().size() * table.traceCount() / Math.max(1, block.meta().totalObjects());
         long before = valueHashCount;
         long allowed = Math.max(MIN_VALUE_HASHES, share / DATA_BYTES_PER_VALUE_HASH);
-        coverage.values().set(rowGroup, keepWithin(allowed - table.traceCount()));
+        coverage.values()
+                .set(rowGroup, keepWithin(allowed - table.traceCount()) && hasAllAttributes);
         coverage.traceIds().set(rowGroup);
         OwnerStripes stripes = stripes(table, Intrinsic.TRACE_ID);
         for (int trace = 0; trace < table.traceCount(); trace++) {

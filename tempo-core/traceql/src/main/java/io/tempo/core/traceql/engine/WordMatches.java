@@ -22,6 +22,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
 
 /**
  * The spans of a table for which {@code words("…")} is true: in each trace that has all the words,
@@ -33,6 +35,12 @@ import java.util.Optional;
 final class WordMatches {
 
     private static final int STATUS_ERROR = 2;
+
+    /** Keys that contain IDs are searched in batches of this many. */
+    private static final int SORTED_KEYS = 10_000;
+
+    /** If more attributes of a table have words, their spans match without showing them. */
+    private static final int MAX_SHOWN = 50_000;
 
     private final TableContext context;
     private final TraceTable table;
@@ -168,23 +176,41 @@ final class WordMatches {
     private void searchAttributes(Scope scope, Hits hits) {
         AttributeScope stored = scope.stored().orElseThrow();
         // Sorted, so that results show the same field wherever the trace is stored.
-        for (String key : table.attributeKeys(stored).stream().sorted().toList()) {
+        SortedSet<String> keys = new TreeSet<>();
+        table.visitAttributeKeys(
+                stored,
+                key -> {
+                    keys.add(key);
+                    if (keys.size() == SORTED_KEYS) {
+                        searchAttributes(scope, keys, hits);
+                        keys.clear();
+                    }
+                    return true;
+                });
+        searchAttributes(scope, keys, hits);
+    }
+
+    private void searchAttributes(Scope scope, SortedSet<String> keys, Hits hits) {
+        for (String key : keys) {
             context.checkCancelled(hits.owners);
-            AttributeEntries entries = table.attributeEntries(stored, key);
+            AttributeEntries entries = table.attributeEntries(scope.stored().orElseThrow(), key);
             if (entries == null) {
                 continue;
             }
             boolean isService = scope == Scope.RESOURCE && key.equals(TraceTable.SERVICE_NAME);
-            int shown =
-                    isService
-                            ? Hits.NOT_SHOWN
-                            : shown(new Attribute(scope, false, key, Position.NONE));
+            int shown = isService || fields.size() >= MAX_SHOWN ? Hits.NOT_SHOWN : fields.size();
             use(entries.strings());
             byte[] types = entries.types();
             long[] values = entries.values();
             int[] owners = entries.owners();
+            long any = 0;
             for (int row = 0; row < entries.count(); row++) {
-                hits.add(owners[row], inValue(types[row], values[row], entries), shown);
+                long found = inValue(types[row], values[row], entries);
+                hits.add(owners[row], found, shown);
+                any |= found;
+            }
+            if (any != 0 && shown != Hits.NOT_SHOWN) {
+                fields.add(new Attribute(scope, false, key, Position.NONE));
             }
         }
     }

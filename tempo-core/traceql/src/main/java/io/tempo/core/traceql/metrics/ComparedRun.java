@@ -1,5 +1,7 @@
 package io.tempo.core.traceql.metrics;
 
+import com.google.common.base.Suppliers;
+
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeEntries;
@@ -30,6 +32,7 @@ import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * One pass of {@code compare} over the spans of a table that count, attribute after attribute. Each
@@ -153,16 +156,18 @@ final class ComparedRun {
 
     /** Adds the counts of all attributes of a scope. */
     private void count(AttributeScope stored, Scope scope) {
-        SpanPlacement places = null;
-        for (String key : table.attributeKeys(stored)) {
-            checkCancelled();
-            boolean isWanted = wanted.test(new TableColumn.Attribute(stored, key, true));
-            AttributeEntries entries = isWanted ? table.attributeEntries(stored, key) : null;
-            if (entries != null) {
-                places = places == null ? places(stored) : places;
-                count(new Attribute(scope, false, key, Position.NONE).text(), entries, places);
-            }
-        }
+        Supplier<SpanPlacement> places = Suppliers.memoize(() -> places(stored));
+        table.visitAttributeKeys(
+                stored,
+                key -> {
+                    checkCancelled();
+                    boolean isWanted = wanted.test(new TableColumn.Attribute(stored, key, true));
+                    AttributeEntries entries = isWanted ? table.attributeEntries(stored, key) : null;
+                    if (entries != null) {
+                        count(new Attribute(scope, false, key, Position.NONE).text(), entries, places.get());
+                    }
+                    return true;
+                });
         table.releaseAttributes(stored);
     }
 

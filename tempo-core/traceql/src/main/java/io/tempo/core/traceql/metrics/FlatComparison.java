@@ -23,6 +23,9 @@ import java.util.stream.Stream;
  */
 public final class FlatComparison {
 
+    /** So many keys share the same few leaves, which further ones would only name again. */
+    private static final int MAX_KEYS_READ_AHEAD = 10_000;
+
     private static final long SECOND_NANOS = 1_000_000_000L;
 
     /**
@@ -190,7 +193,10 @@ public final class FlatComparison {
                 .flatMap(
                         column ->
                                 column instanceof TableColumn.AllAttributes(AttributeScope scope)
-                                        ? rowGroup.attributeKeys(scope).stream()
+                                        ? rowGroup
+                                                .attributeKeys(
+                                                        scope, _ -> true, MAX_KEYS_READ_AHEAD)
+                                                .stream()
                                                 .<TableColumn>map(
                                                         key ->
                                                                 new TableColumn.Attribute(
