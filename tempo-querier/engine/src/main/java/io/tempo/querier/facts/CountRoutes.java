@@ -1,9 +1,7 @@
 package io.tempo.querier.facts;
 
 import io.tempo.core.index.facts.RouteCounter;
-import io.tempo.core.index.facts.RouteSeries;
 import io.tempo.core.index.facts.SeriesList;
-import io.tempo.core.index.facts.TraceFacts;
 import io.tempo.querier.facts.scan.FactSource;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.facts.scan.SelectedTraces;
@@ -44,27 +42,11 @@ public record CountRoutes(SelectedTraces selectedTraces, int stepSeconds) implem
             if (!some.isEmpty()) {
                 double weight =
                         some.intersects(rows.fragments()) ? selectedTraces.splitWeight() : 1;
-                count(source, rows.traces(), some, weight / window().share(), routes);
+                RouteCounter counter =
+                        new RouteCounter(rows.traces(), weight / window().share(), routes);
+                source.readSpans(some, RouteCounter.PAGES, counter);
+                counter.flush();
             }
         }
-    }
-
-    /** Only the list can fold rare routes, so it gets the counts whenever they are large. */
-    private static void count(
-            FactSource source, TraceFacts traces, BitSet rows, double weight, SeriesList routes)
-            throws IOException {
-        RouteCounter[] counter = {new RouteCounter(traces, weight)};
-        source.readSpans(
-                rows,
-                RouteCounter.PAGES,
-                (row, chunk, from, to) -> {
-                    if (counter[0].memoryBytes() > FactResult.MAX_COUNT_BYTES / 2) {
-                        RouteSeries full = counter[0].series();
-                        counter[0] = new RouteCounter(traces, weight);
-                        routes.add(full);
-                    }
-                    counter[0].visit(row, chunk, from, to);
-                });
-        routes.add(counter[0].series());
     }
 }

@@ -19,7 +19,8 @@ import java.util.stream.IntStream;
 /**
  * Reduces the number of route series by giving rare routes, dependencies, errors and versions one
  * common name. This is needed because an application that puts user input into span names creates
- * series without limit. All names are kept until {@link #keepFewer} is called.
+ * series without limit. Names other than those of services are kept until {@link #keepFewer} is
+ * called.
  *
  * <p>The names in each key are hashed once. Trying a smaller number of names then compares only
  * integers. Not thread-safe.
@@ -27,6 +28,11 @@ import java.util.stream.IntStream;
 final class RareNames {
 
     private static final int MOST_KEPT = 4096;
+
+    /** Services are merged only beyond this number, which means that their names contain IDs. */
+    static final int MAX_SERVICES = 10_000;
+
+    static final String OTHER_SERVICES = "(other services)";
 
     private final List<RouteSeries> all;
 
@@ -62,6 +68,9 @@ final class RareNames {
     RareNames(List<RouteSeries> all) {
         this.all = all;
         all.forEach(one -> keys.addAll(one.keys()));
+        if (keys.size() > MAX_SERVICES) {
+            mergeRareServices();
+        }
         routes = new Field<>(key -> new Route(key.service(), key.route()), Route::other);
         peers = new Field<>(SeriesKey::peer, _ -> "");
         otherServices = new Field<>(SeriesKey::otherService, service -> service);
@@ -75,6 +84,43 @@ final class RareNames {
                         count -> Math.pow(2, Math.rint(DoubleMath.log2(count))));
     }
 
+    private void mergeRareServices() {
+        Field<String> own = new Field<>(SeriesKey::service, _ -> OTHER_SERVICES);
+        Field<String> others =
+                new Field<>(SeriesKey::otherService, name -> name.isEmpty() ? "" : OTHER_SERVICES);
+        if (Math.max(own.ranked.length, others.ranked.length) <= MAX_SERVICES) {
+            return;
+        }
+        long[] requests = requestsOfSeries();
+        for (Field<String> field : List.of(own, others)) {
+            field.rank(requests);
+            field.keep(MAX_SERVICES);
+        }
+        for (int series = 0; series < keys.size(); series++) {
+            SeriesKey key = keys.get(series);
+            keys.set(
+                    series,
+                    new SeriesKey(
+                            own.valueOf(series),
+                            key.route(),
+                            key.kind(),
+                            key.peer(),
+                            others.valueOf(series),
+                            key.operation(),
+                            key.error(),
+                            key.deployment(),
+                            key.adjustedCount(),
+                            key.isProbe()));
+        }
+    }
+
+    private long[] requestsOfSeries() {
+        return all.stream()
+                .flatMapToLong(
+                        one -> IntStream.range(0, one.keys().size()).mapToLong(one::requests))
+                .toArray();
+    }
+
     /**
      * Halves the number of routes, dependencies and other names that are kept apart. Returns false
      * if only one of each is left.
@@ -83,13 +129,7 @@ final class RareNames {
         List<Field<?>> replaceable =
                 List.of(routes, peers, operations, errors, deployments, adjustedCounts);
         if (kept < 0) {
-            long[] requests =
-                    all.stream()
-                            .flatMapToLong(
-                                    one ->
-                                            IntStream.range(0, one.keys().size())
-                                                    .mapToLong(one::requests))
-                            .toArray();
+            long[] requests = requestsOfSeries();
             replaceable.forEach(field -> field.rank(requests));
             kept =
                     Math.min(

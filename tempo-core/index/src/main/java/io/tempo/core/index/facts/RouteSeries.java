@@ -126,11 +126,13 @@ public final class RouteSeries implements Cacheable {
 
     /** Computes the series of all traces of a table. */
     public static RouteSeries of(TableFacts rows) throws IOException {
-        RouteCounter counter = new RouteCounter(rows.traces(), 1);
+        SeriesList routes = new SeriesList(STEP_SECONDS, MAX_CELLS);
+        RouteCounter counter = new RouteCounter(rows.traces(), 1, routes);
         BitSet all = new BitSet();
         all.set(0, rows.traces().size());
         rows.readSpans(all, RouteCounter.PAGES, ReadThrottle.OPEN, counter);
-        return counter.series();
+        counter.flush();
+        return routes.sum();
     }
 
     /**

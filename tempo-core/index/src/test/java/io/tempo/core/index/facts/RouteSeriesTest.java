@@ -2,13 +2,16 @@ package io.tempo.core.index.facts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tempo.core.columns.SpanTable;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.testing.Seeds;
+import io.tempo.core.testing.TestSpans;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -106,6 +109,31 @@ class RouteSeriesTest {
         RouteSeries sum = RouteSeries.sum(List.of(term, term), 20, ROOM_FOR_ALL);
 
         assertThat(counts(List.of(sum), key -> key)).isEqualTo(expected);
+    }
+
+    @Test
+    void endlessServicesAreMergedAndEveryRequestCounts() throws IOException {
+        int services = 6 * RareNames.MAX_SERVICES;
+        TestSpans spans = new TestSpans();
+        for (int request = 1; request <= services + 100; request++) {
+            spans.service(request <= services ? "pod-" + request : "cart");
+            // The first trace alone has more series than a counter holds.
+            spans.begin(Math.max(request, services / 2), request, 0).name("GET /cart");
+            spans.kind(TestSpans.SERVER).time(1_000_000_000, 1000).end();
+        }
+
+        RouteSeries all = RouteSeries.of(TableFacts.of(new SpanTable(spans.columns())));
+
+        Map<String, Long> requests = new HashMap<>();
+        for (int series = 0; series < all.keys().size(); series++) {
+            SeriesKey key = all.keys().get(series);
+            if (key.kind() == SeriesKey.Kind.REQUESTS) {
+                requests.merge(key.service(), all.requests(series), Long::sum);
+            }
+        }
+        assertThat(requests.size()).isLessThanOrEqualTo(RareNames.MAX_SERVICES + 1);
+        assertThat(requests.get("cart")).isEqualTo(100);
+        assertThat(requests.values().stream().mapToLong(n -> n).sum()).isEqualTo(services + 100);
     }
 
     @Test
