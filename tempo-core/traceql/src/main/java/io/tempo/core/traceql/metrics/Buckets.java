@@ -37,14 +37,9 @@ final class Buckets extends Accumulator {
         }
         long needed = (long) wanted * COUNT;
         if (needed > rows.length) {
-            long roomy = Math.max(needed, rows.length * 2L);
-            long length = memory.hasRoom((roomy - rows.length) * Integer.BYTES) ? roomy : needed;
-            memory.reserve(
-                    length < Integer.MAX_VALUE - 8
-                            ? (length - rows.length) * Integer.BYTES
-                            : Long.MAX_VALUE,
-                    wanted);
-            rows = Arrays.copyOf(rows, (int) length);
+            int length =
+                    memory.reserveArray(rows.length, needed, rows.length * 2L, Integer.BYTES, wanted);
+            rows = Arrays.copyOf(rows, length);
         }
         groups = wanted;
     }

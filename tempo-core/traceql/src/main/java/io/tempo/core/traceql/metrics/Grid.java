@@ -36,19 +36,10 @@ final class Grid {
         }
         long needed = (long) wanted * intervals;
         if (needed > cells.length) {
-            long roomy = Math.max(needed, Math.max(16L * intervals, cells.length * 2L));
-            long length =
-                    roomy < Integer.MAX_VALUE - 8
-                                    && memory.hasRoom((roomy - cells.length) * Double.BYTES)
-                            ? roomy
-                            : needed;
-            memory.reserve(
-                    length < Integer.MAX_VALUE - 8
-                            ? (length - cells.length) * Double.BYTES
-                            : Long.MAX_VALUE,
-                    wanted);
+            long roomy = Math.max(16L * intervals, cells.length * 2L);
+            int length = memory.reserveArray(cells.length, needed, roomy, Double.BYTES, wanted);
             int old = cells.length;
-            cells = Arrays.copyOf(cells, (int) length);
+            cells = Arrays.copyOf(cells, length);
             if (empty != 0) {
                 Arrays.fill(cells, old, cells.length, empty);
             }

@@ -64,6 +64,24 @@ final class SeriesMemory {
         growth.accept(bytes);
     }
 
+    /**
+     * Takes memory to grow an array, and returns its new length: {@code roomy} if that fits. Near
+     * the limit it still exceeds {@code needed}, or each further series would copy the array.
+     *
+     * @throws SeriesLimitException as {@link #reserve}
+     */
+    int reserveArray(int length, long needed, long roomy, int bytesEach, long series) {
+        long most = Math.min(Integer.MAX_VALUE - 8, length + room() / bytesEach);
+        if (needed > most) {
+            throw new SeriesLimitException(series, intervals, maxBytes);
+        }
+        // The keys of the further series need room as well.
+        long spare = Math.min(needed / 16, (most - needed) / 2);
+        long grown = roomy <= most ? Math.max(needed, roomy) : needed + spare;
+        reserve((grown - length) * bytesEach, series);
+        return (int) grown;
+    }
+
     /** Gives memory back. */
     void release(long less) {
         bytes -= less;

@@ -1,0 +1,27 @@
+package io.tempo.core.traceql.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import org.junit.jupiter.api.Test;
+
+final class GridTest {
+
+    @Test
+    void growsToItsMemoryLimitWithFewCopies() {
+        int rows = 30_000;
+        MetricsRequest request =
+                new MetricsRequest(TimeAxis.range(1, 2, 1), false, 0, (long) rows * Double.BYTES);
+        Grid grid = new Grid(1, 0, new SeriesMemory(request, 1, _ -> {}));
+
+        int copies = 0;
+        for (int row = 1; row <= rows; row++) {
+            double[] before = grid.cells;
+            grid.grow(row);
+            copies += grid.cells == before ? 0 : 1;
+        }
+
+        assertThat(copies).isLessThan(50);
+        assertThatThrownBy(() -> grid.grow(rows + 1)).isInstanceOf(SeriesLimitException.class);
+    }
+}
