@@ -43,6 +43,9 @@ final class RowGroupCutter {
     /** Estimated size of all traces that are in no row group yet. */
     private long size;
 
+    /** The names of the same traces. */
+    private RowGroupNames names = new RowGroupNames();
+
     RowGroupCutter(
             ParquetWriter out,
             BlockSchema schema,
@@ -71,7 +74,8 @@ final class RowGroupCutter {
         for (int t = first; t < end; t++) {
             size += sizes.ofTrace(t);
             to = t + 1;
-            if (size > rowGroupBytes) {
+            names.add(traces.columns, traces.layout, t);
+            if (size > rowGroupBytes || names.isFull()) {
                 endRowGroup();
             }
         }
@@ -97,6 +101,7 @@ final class RowGroupCutter {
             from = to;
         }
         size = 0;
+        names = new RowGroupNames();
     }
 
     /** Copies the batch's traces that are not in a row group yet. */

@@ -151,8 +151,13 @@ public final class ParquetFile {
 
     /** Whether a chunk has a dictionary of its distinct values. */
     public boolean hasDictionary(int rowGroup, int leaf) {
+        return dictionaryBytes(rowGroup, leaf) > 0;
+    }
+
+    /** The stored size of a chunk's dictionary; 0 if it has none. */
+    public long dictionaryBytes(int rowGroup, int leaf) {
         ChunkMeta chunk = chunk(rowGroup, leaf);
-        return chunk.dataStart() > chunk.start();
+        return Math.max(0, chunk.dataStart() - chunk.start());
     }
 
     /** Number of values of a chunk; with the nulls among them, if the footer does not say. */

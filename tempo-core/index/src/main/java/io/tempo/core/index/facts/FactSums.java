@@ -17,6 +17,8 @@ import java.util.Set;
  * block's {@link TableFacts}. A trace that is stored in several blocks is counted in each of them.
  */
 public final class FactSums {
+    private static final int MAX_CACHED_ERRORS = 1 << 13;
+
     private FactSums() {}
 
     /**
@@ -62,6 +64,9 @@ public final class FactSums {
                     if (spec.covers(error.second())
                             && !error.span().isLoggedException()
                             && seen.add(error.type().key())) {
+                        if (errors.size() > MAX_CACHED_ERRORS) {
+                            errors.clear();
+                        }
                         errors.computeIfAbsent(
                                         error.type().key(),
                                         key -> countTable.tally(CountKey.of(key)))

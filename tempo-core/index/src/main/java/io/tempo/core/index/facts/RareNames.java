@@ -32,7 +32,10 @@ final class RareNames {
     /** Services are merged only beyond this number, which means that their names contain IDs. */
     static final int MAX_SERVICES = 10_000;
 
-    static final String OTHER_SERVICES = "(other services)";
+    /** How many of them stay apart then. This leaves room for the names of their routes. */
+    private static final int KEPT_SERVICES = 2000;
+
+    private static final String OTHER_SERVICES = "(other services)";
 
     private final List<RouteSeries> all;
 
@@ -94,7 +97,7 @@ final class RareNames {
         long[] requests = requestsOfSeries();
         for (Field<String> field : List.of(own, others)) {
             field.rank(requests);
-            field.keep(MAX_SERVICES);
+            field.keep(KEPT_SERVICES);
         }
         for (int series = 0; series < keys.size(); series++) {
             SeriesKey key = keys.get(series);

@@ -34,6 +34,7 @@ final class MergeInput {
     private final BlockReader reader;
     private final BlockSchema merged;
     private final DropFilter filter;
+    private final long rowGroupBytes;
     private final boolean hasSameColumns;
     private final RowGroupCopier copier;
 
@@ -62,6 +63,7 @@ final class MergeInput {
         this.reader = reader;
         this.merged = merged;
         this.filter = filter;
+        this.rowGroupBytes = spec.rowGroupBytes();
         this.hasSameColumns =
                 reader.meta().version() == spec.version()
                         && reader.meta().dedicatedColumns().equals(spec.dedicatedColumns())
@@ -105,7 +107,7 @@ final class MergeInput {
             }
         }
         spans = spans(range);
-        weight = RowGroupWeight.of(range, spans, !hasSameColumns);
+        weight = RowGroupWeight.of(range, spans, !hasSameColumns, rowGroupBytes);
         measured =
                 weight.memoryPerSpan() * rowGroupSpans() > MEASURED_BYTES
                         ? RowBytes.of(range.file, rowGroup, spans, LARGE_TRACE_BYTES)

@@ -22,6 +22,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.testing.MemoryBlock;
 import io.tempo.core.testing.RandomTraces;
 import io.tempo.core.testing.TestBlocks;
+import io.tempo.core.testing.TestSpans;
 import io.tempo.core.testing.Traces;
 
 import org.junit.jupiter.api.Test;
@@ -225,6 +226,26 @@ class BlockMergerTest {
         BitSet all = new BitSet();
         all.set(0, count);
         return all;
+    }
+
+    @Test
+    void rowGroupsEndEarlyIfNamesNeverRepeat() throws IOException {
+        List<BlockReader> inputs = new ArrayList<>();
+        for (int block = 0; block < 2; block++) {
+            TestSpans spans = new TestSpans();
+            spans.service("shop");
+            for (int span = 0; span < 120_000; span++) {
+                long trace = 1 + 2L * (span / 100) + block;
+                spans.span(trace, span + 1, 0, "GET /" + block + "/" + span);
+            }
+            inputs.add(block(spans.columns()));
+        }
+
+        BlockMeta merged = merge(inputs, null).meta();
+
+        assertThat(inputs.getFirst().rowGroupCount()).isEqualTo(2);
+        assertThat(merged.totalRecords()).isEqualTo(3);
+        assertThat(spans(merged, output)).isEqualTo(240_000);
     }
 
     private static SpanColumns columns(long seed) {
