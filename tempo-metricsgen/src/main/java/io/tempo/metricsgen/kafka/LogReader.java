@@ -283,20 +283,22 @@ public final class LogReader implements AutoCloseable {
         try {
             long oldest = clock.millis() - generator.longestSlack().toMillis();
             long oldestOffset = from.times().firstSince(partition.topicPartition(), oldest);
-            long start = oldestOffset;
             OffsetAndMetadata committed = from.committed(partition);
-            if (reading.divergence.isPresent()) {
-                start = Math.max(start, reading.divergence.get().offset());
-            } else if (committed != null
-                    && committed.offset() > start
-                    && committed.offset() <= from.times().end(partition.topicPartition())) {
-                start = committed.offset();
-            }
+            OffsetAndMetadata start =
+                    reading.divergence
+                            .or(
+                                    () ->
+                                            Optional.ofNullable(committed)
+                                                    .filter(at -> at.offset() > oldestOffset)
+                                                    .map(at -> from.intactUpTo(partition, at)))
+                            .filter(at -> at.offset() > oldestOffset)
+                            .orElse(new OffsetAndMetadata(oldestOffset));
             if (lost.isPresent() || committed != null) {
-                reportSkipped(from, partition, lost.orElseGet(() -> committed.offset()), start);
+                long next = lost.orElseGet(() -> committed.offset());
+                reportSkipped(from, partition, next, start.offset());
             }
-            log.info("Reading {} from offset {}", partition.topicPartition(), start);
-            from.read(partition, new OffsetAndMetadata(start));
+            log.info("Reading {} from offset {}", partition.topicPartition(), start.offset());
+            from.read(partition, start);
             return OptionalLong.of(oldestOffset);
         } catch (RetriableException e) {
             log.debug("Cannot find the start offset of {} yet", partition.topicPartition(), e);

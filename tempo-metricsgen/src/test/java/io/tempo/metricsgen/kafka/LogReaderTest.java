@@ -29,6 +29,8 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.time.Duration;
 import java.util.HashMap;
@@ -145,6 +147,29 @@ class LogReaderTest {
 
             Eventually.until("it has the new spans", () -> reading.calls() >= 150);
             assertThat(reading.calls()).isEqualTo(150);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void aLogThatWasTruncatedBeforeTheStartIsReadFromWhereItDiverges(int pushes) throws Exception {
+        SimulatedKafka.Flushed flushed;
+        try (Reading reading = new Reading("a", "")) {
+            send(40);
+            flushed = kafka.flush("spans");
+            send(40);
+            send(40);
+            Eventually.until("it has all", () -> reading.calls() == 120);
+        }
+        kafka.losePower(flushed, /* losesCommits= */ false);
+        // The log is then shorter or longer than it was at the commit.
+        for (int i = 0; i < pushes; i++) {
+            send(30);
+        }
+
+        try (Reading reading = new Reading("a", "")) {
+            Eventually.until("it has the new spans", () -> reading.calls() >= pushes * 30);
+            assertThat(reading.calls()).isEqualTo(pushes * 30);
         }
     }
 

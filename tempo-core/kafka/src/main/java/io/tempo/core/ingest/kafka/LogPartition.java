@@ -9,6 +9,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * An assigned partition of the span log, with its queue of fetched records. The {@link
@@ -35,6 +36,10 @@ public final class LogPartition {
 
     private volatile boolean owned = true;
     private volatile long committed = -1;
+
+    /** Where reading began, or the position after the last record that was taken; else null. */
+    private volatile OffsetAndMetadata reached;
+
     private volatile String metadata = "";
     private volatile String committedMetadata = "";
 
@@ -78,9 +83,18 @@ public final class LogPartition {
         metadata = text;
     }
 
-    /** The commit of an offset, with the current metadata. */
+    /** Notes the leader epoch of a position, for its commit. */
+    void reached(OffsetAndMetadata position) {
+        reached = position;
+    }
+
+    /** The commit of an offset, with the current metadata, and its leader epoch if it is known. */
     OffsetAndMetadata commitOf(long offset) {
-        return new OffsetAndMetadata(offset, metadata);
+        Optional<Integer> epoch =
+                Optional.ofNullable(reached)
+                        .filter(position -> position.offset() == offset)
+                        .flatMap(OffsetAndMetadata::leaderEpoch);
+        return new OffsetAndMetadata(offset, epoch, metadata);
     }
 
     boolean isCommitted(OffsetAndMetadata commit) {
@@ -108,6 +122,7 @@ public final class LogPartition {
             taken = queue.remove();
             queuedBytes -= bytes(taken);
         }
+        reached = LogPositions.after(taken);
         progress.read(taken.offset() + 1, taken.timestamp());
     }
 

@@ -203,6 +203,7 @@ public final class SpanLogReader implements AutoCloseable {
         if (!partition.isAt(from.offset())) {
             consumer.seek(partition.topicPartition(), from);
             partition.readFrom(from.offset());
+            partition.reached(from);
             flow.forget(partition);
         }
     }
