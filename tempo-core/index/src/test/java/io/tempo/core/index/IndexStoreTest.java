@@ -202,7 +202,7 @@ final class IndexStoreTest {
         long size =
                 writer.finish(
                         List.of(new IndexFile.Member(large, IndexStore.LARGE_BYTES, 1, 0, 1)));
-        String key = IndexStore.folder(TENANT.value()) + "2026-01-02-a.idx";
+        String key = IndexStore.folder(TENANT.value()) + "2026-01-02-" + large + ".idx";
         objects.put(key, bytes.toByteArray());
 
         assertThat(indexes.hasEarlierVersion(new IndexEntry(key, size, List.of(large)))).isTrue();
