@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
@@ -57,8 +57,9 @@ class MetricsGeneratorTest {
     /** Tenants have the limits that are written; see {@link #limits}. */
     private void start(String yaml, String ofTenants) throws IOException {
         limits = Files.writeString(folder.resolve("limits.yaml"), ofTenants);
-        Config config =
-                ConfigLoader.fromYaml(
+        LoadedConfig loaded =
+                ConfigLoader.loadYaml(
+                        "config",
                         """
                         multitenancy_enabled: true
                         overrides:
@@ -70,10 +71,10 @@ class MetricsGeneratorTest {
                           %s
                         """
                                 .formatted(limits, yaml));
-        overrides = Overrides.start(config.overrides(), false, new SimpleMeterRegistry());
+        overrides = Overrides.start(loaded, new SimpleMeterRegistry());
         generator =
                 new MetricsGenerator(
-                        config,
+                        loaded.config(),
                         overrides,
                         Optional.of(this::sink),
                         new MemoryAccount(1 << 20),

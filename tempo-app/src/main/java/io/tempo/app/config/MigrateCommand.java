@@ -67,11 +67,7 @@ final class MigrateCommand implements Callable<Integer> {
         return switch (result.kind()) {
             case MAIN -> ConfigLoader.loadYaml("result", result.yaml()).warnings();
             case TENANT_LIMITS ->
-                    TenantLimits.parse(
-                                    "result",
-                                    result.yaml(),
-                                    ConfigLoader.defaults().overrides(),
-                                    false)
+                    TenantLimits.parse("result", result.yaml(), ConfigLoader.load(List.of()))
                             .warnings();
         };
     }

@@ -6,7 +6,6 @@ import io.tempo.blockbuilder.BlockBuilder;
 import io.tempo.core.config.AuthConfig;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.GrpcClientConfig;
-import io.tempo.core.config.OverridesConfig;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.config.loader.TenantLimits;
@@ -85,8 +84,7 @@ final class ConfigurationCheck {
     }
 
     private void limitsOfTenants() {
-        OverridesConfig overrides = config.overrides();
-        String file = overrides.perTenantOverrideConfig();
+        String file = config.overrides().perTenantOverrideConfig();
         if (file.isEmpty()) {
             return;
         }
@@ -99,14 +97,7 @@ final class ConfigurationCheck {
             return;
         }
         try {
-            warnings.addAll(
-                    TenantLimits.parse(
-                                    file,
-                                    text,
-                                    overrides,
-                                    loaded.expandEnvironment(),
-                                    loaded.compactorRetention())
-                            .warnings());
+            warnings.addAll(TenantLimits.parse(file, text, loaded).warnings());
         } catch (ConfigException e) {
             problems.addAll(e.problems());
         }

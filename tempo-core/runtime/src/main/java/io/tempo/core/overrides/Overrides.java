@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 
 /**
  * The limits of each tenant: what the runtime file says about it, else what the file says about
@@ -43,8 +44,7 @@ public final class Overrides implements AutoCloseable {
     private static final String EVERY_OTHER = "*";
 
     private final OverridesConfig config;
-    private final boolean expandEnvironment;
-    private final Optional<Duration> compactorRetention;
+    private final Function<String, TenantLimits> parser;
     private final PeriodicTask reloader;
 
     /** The text of the last valid version; null before. Guarded by this. */
@@ -58,14 +58,9 @@ public final class Overrides implements AutoCloseable {
     private Section defaultSection;
     private volatile Map<TenantId, Limits> overlaid = Map.of();
 
-    private Overrides(
-            OverridesConfig config,
-            boolean expandEnvironment,
-            Optional<Duration> compactorRetention,
-            MeterRegistry metrics) {
-        this.compactorRetention = compactorRetention;
+    private Overrides(OverridesConfig config, Function<String, TenantLimits> parser, MeterRegistry metrics) {
         this.config = config;
-        this.expandEnvironment = expandEnvironment;
+        this.parser = parser;
         this.reloader =
                 new PeriodicTask(
                         "overrides-reload",
@@ -77,25 +72,13 @@ public final class Overrides implements AutoCloseable {
     /**
      * Reads the runtime file, if there is one, and starts to look at it again.
      *
-     * @param expandEnvironment whether references to the environment are replaced in it
      * @throws ConfigException if the file cannot be read or is wrong
      */
-    public static Overrides start(
-            OverridesConfig config, boolean expandEnvironment, MeterRegistry metrics) {
-        return start(config, expandEnvironment, Optional.empty(), metrics);
-    }
-
-    /** Likewise, for a server's configuration, which may be one of Tempo 2. */
     public static Overrides start(LoadedConfig loaded, MeterRegistry metrics) {
-        return start(loaded.config().overrides(), loaded.expandEnvironment(), loaded.compactorRetention(), metrics);
-    }
-
-    private static Overrides start(
-            OverridesConfig config,
-            boolean expandEnvironment,
-            Optional<Duration> compactorRetention,
-            MeterRegistry metrics) {
-        Overrides overrides = new Overrides(config, expandEnvironment, compactorRetention, metrics);
+        OverridesConfig config = loaded.config().overrides();
+        Overrides overrides =
+                new Overrides(
+                        config, text -> TenantLimits.parse(config.perTenantOverrideConfig(), text, loaded), metrics);
         if (overrides.hasFile()) {
             overrides.load();
             if (config.perTenantOverridePeriod().isPositive()) {
@@ -109,7 +92,7 @@ public final class Overrides implements AutoCloseable {
     public static Overrides of(Limits defaults) {
         UserOverridesConfig none = ConfigLoader.defaults().overrides().userConfigurableOverrides();
         OverridesConfig config = new OverridesConfig(defaults, "", Duration.ZERO, none, false);
-        return new Overrides(config, false, Optional.empty(), new SimpleMeterRegistry());
+        return new Overrides(config, _ -> TenantLimits.NONE, new SimpleMeterRegistry());
     }
 
     /** What the tenant may do now. */
@@ -211,7 +194,7 @@ public final class Overrides implements AutoCloseable {
         String file = config.perTenantOverrideConfig();
         String text = TenantLimits.read(file);
         if (!text.equals(lastText)) {
-            tenants = TenantLimits.parse(file, text, config, expandEnvironment, compactorRetention);
+            tenants = parser.apply(text);
             merge();
             boolean first = lastText == null;
             lastText = text;

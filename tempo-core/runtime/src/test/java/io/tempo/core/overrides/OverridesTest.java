@@ -5,9 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.Limits;
-import io.tempo.core.config.OverridesConfig;
 import io.tempo.core.config.RateStrategy;
-import io.tempo.core.config.UserOverridesConfig;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.TenantLimits;
 import io.tempo.core.config.schema.ConfigException;
@@ -25,9 +23,6 @@ import java.time.Duration;
 import java.util.List;
 
 class OverridesTest {
-
-    private static final UserOverridesConfig NO_API =
-            ConfigLoader.defaults().overrides().userConfigurableOverrides();
 
     private static final TenantId A = new TenantId("a");
     private static final TenantId B = new TenantId("b");
@@ -48,7 +43,11 @@ class OverridesTest {
                         + file
                         + "\n  per_tenant_override_period: 0s\n"
                         + String.join("\n", mainKeys);
-        return Overrides.start(ConfigLoader.fromYaml(yaml).overrides(), false, new SimpleMeterRegistry());
+        return startWith(yaml);
+    }
+
+    private static Overrides startWith(String mainFile) {
+        return Overrides.start(ConfigLoader.loadYaml("main", mainFile), new SimpleMeterRegistry());
     }
 
     @Test
@@ -133,6 +132,30 @@ class OverridesTest {
     }
 
     @Test
+    void aTenantsEntryInheritsMetricsFromTraces() throws IOException {
+        try (Overrides overrides =
+                start(
+                        """
+                        overrides:
+                          a: {compaction: {block_retention: 3d}}
+                          b: {metrics_generator: {processors: [], remote_write_headers: {b: c}}}
+                        """,
+                        "  defaults:",
+                        "    metrics_generator:",
+                        "      processors: [span-metrics]",
+                        "      max_active_series: 7",
+                        "      remote_write_headers: {x: y}",
+                        "      processor: {span_metrics: {dimensions: [http.route]}}")) {
+            assertThat(overrides.forTenant(A).metricsGenerator())
+                    .isEqualTo(overrides.defaults().metricsGenerator());
+            Limits.MetricsGenerator written = overrides.forTenant(B).metricsGenerator();
+            assertThat(written.processors()).isEmpty();
+            assertThat(written.remoteWriteHeaders()).containsOnlyKeys("b");
+            assertThat(written.maxActiveSeries()).isEqualTo(7);
+        }
+    }
+
+    @Test
     void aStarIsForTenantsThatAreNotNamed() throws IOException {
         try (Overrides overrides =
                 start(
@@ -171,16 +194,7 @@ class OverridesTest {
                         F:5:1: other: unknown key; known here: overrides\
                         """
                                 .replace("F:", file + ":"));
-        assertThatThrownBy(
-                        () ->
-                                Overrides.start(
-                                        new OverridesConfig(
-                                                ConfigLoader.defaults().overrides().defaults(),
-                                                "/no/such",
-                                                Duration.ZERO,
-                                                NO_API,
-                                                false),
-                                        false, new SimpleMeterRegistry()))
+        assertThatThrownBy(() -> startWith("overrides: {per_tenant_override_config: /no/such}"))
                 .hasMessage("/no/such: there is no such file");
     }
 
@@ -262,7 +276,7 @@ class OverridesTest {
                   b: {ingestion: {artificial_delay: 3s, rate_limit_bytes: 0}}
                 """;
         assertThat(
-                        TenantLimits.parse("o.yaml", text, ConfigLoader.defaults().overrides(), false)
+                        TenantLimits.parse("o.yaml", text, ConfigLoader.load(List.of()))
                                 .warnings())
                 .map(Object::toString)
                 .containsExactly(
@@ -275,14 +289,8 @@ class OverridesTest {
     @Test
     void theFileIsLookedAtAgainByItself() throws IOException, InterruptedException {
         Files.writeString(file, "overrides: {a: {ingestion: {rate_limit_bytes: 1}}}");
-        OverridesConfig config =
-                new OverridesConfig(
-                        ConfigLoader.defaults().overrides().defaults(),
-                        file.toString(),
-                        Duration.ofMillis(1),
-                        NO_API,
-                        false);
-        try (Overrides overrides = Overrides.start(config, false, new SimpleMeterRegistry())) {
+        String yaml = "overrides: {per_tenant_override_config: '%s', per_tenant_override_period: 1ms}";
+        try (Overrides overrides = startWith(yaml.formatted(file))) {
             Files.writeString(file, "overrides: {a: {ingestion: {rate_limit_bytes: 2}}}");
             Eventually.value(
                     "the new limit holds",

@@ -1,7 +1,6 @@
 package io.tempo.core.config.loader;
 
 import io.tempo.core.config.Limits;
-import io.tempo.core.config.schema.SchemaNode;
 import io.tempo.core.config.schema.Section;
 
 import java.time.Duration;
@@ -13,18 +12,28 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * The keys of {@code compaction} that a tenant's entry takes from {@code overrides.defaults}. An
- * entry that only sets a rate limit must not change how long data is kept.
+ * The keys that a tenant's entry takes from {@code overrides.defaults}. An entry that only sets a
+ * rate limit must not change how long data is kept, and one that only sets a retention must not end
+ * the tenant's ingest or its metrics.
  *
- * <p>In Tempo 2 an entry inherits none of them, and has the compactor's retention. With a file of
- * Tempo 2 the longer retention applies, so that no block is deleted which Tempo 2 kept.
+ * <p>In Tempo 2 an entry inherits no key of {@code compaction}, and has the compactor's retention.
+ * With a file of Tempo 2 the longer retention applies, so that no block is deleted which Tempo 2
+ * kept.
  */
 final class InheritedLimits {
 
     private static final String RETENTION = "block_retention";
     private static final int NAMED_TENANTS = 5;
 
-    private final Limits.Compaction defaults;
+    private static final List<String> KEYS =
+            List.of(
+                    "compaction",
+                    "metrics_generator",
+                    "ingestion.rate_limit_bytes",
+                    "ingestion.burst_size_bytes",
+                    "ingestion.retry_info_enabled");
+
+    private final Section defaultLimits;
 
     /** The retention that an entry inherits; zero stands for the compactor's. */
     private final Duration retention;
@@ -32,8 +41,10 @@ final class InheritedLimits {
     /** The keys that have another value than in Tempo 2, with the entries that inherit them. */
     private final Map<String, List<String>> differing = new LinkedHashMap<>();
 
-    InheritedLimits(Limits.Compaction defaults, Optional<Duration> compactorRetention) {
-        this.defaults = defaults;
+    InheritedLimits(LoadedConfig main) {
+        defaultLimits = main.effective().defaultLimits();
+        Limits.Compaction defaults = main.config().overrides().defaults().compaction();
+        Optional<Duration> compactorRetention = main.compactorRetention();
         Duration own = defaults.blockRetention();
         // The compactor's zero means forever.
         boolean compactorKeepsAsLong =
@@ -57,20 +68,10 @@ final class InheritedLimits {
     }
 
     /** Sets the values that an entry's own keys then replace. */
-    void copyTo(Section compaction) {
-        compaction.set(RETENTION, retention);
-        compaction.set("compaction_window", defaults.compactionWindow());
-        compaction.set("compaction_disabled", defaults.compactionDisabled());
-        compaction.set("max_bytes", defaults.maxBytes());
-        var schema = (SchemaNode.Block) compaction.schema().children().get("trace_retention");
-        List<Section> rules = new ArrayList<>();
-        for (Limits.TraceRetention rule : defaults.traceRetention()) {
-            Section section = Section.zero(schema);
-            section.set("query", rule.query());
-            section.set("retention", rule.retention());
-            rules.add(section);
-        }
-        compaction.set("trace_retention", List.copyOf(rules));
+    void copyTo(Section entry) {
+        Section copy = defaultLimits.copy();
+        KEYS.forEach(key -> entry.setAt(key, copy.at(key)));
+        entry.section("compaction").set(RETENTION, retention);
     }
 
     /** Records which keys of {@code compaction} an entry leaves out. */

@@ -16,14 +16,12 @@ import io.tempo.core.config.schema.Section;
 import io.tempo.core.config.schema.YamlDocument;
 import io.tempo.core.config.schema.YamlNode;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -56,50 +54,36 @@ public record TenantLimits(
     }
 
     /**
-     * Reads the text of a file. A tenant's entry stands for itself: what it leaves out is 0 or off
-     * rather than the default, but for the few keys that {@code docs/configuration.md} lists.
+     * Reads the text of a file. An entry inherits the keys that {@code docs/configuration.md} lists
+     * from {@code overrides.defaults}; any other key that it leaves out is 0 or off.
      *
      * @param source the file's name in messages
-     * @param expandEnvironment whether references to the environment are replaced
+     * @param main the configuration that names the file
      * @throws ConfigException saying what is wrong with it
      */
-    public static TenantLimits parse(
-            String source, String text, OverridesConfig config, boolean expandEnvironment) {
-        return parse(source, text, config, expandEnvironment, Optional.empty());
-    }
-
-    /**
-     * Likewise, for a main file that may be one of Tempo 2.
-     *
-     * @param compactorRetention see {@link LoadedConfig#compactorRetention}
-     */
-    public static TenantLimits parse(
-            String source,
-            String text,
-            OverridesConfig config,
-            boolean expandEnvironment,
-            Optional<Duration> compactorRetention) {
+    public static TenantLimits parse(String source, String text, LoadedConfig main) {
         YamlNode.Mapping root =
                 YamlDocument.parse(
                         source,
-                        expandEnvironment
+                        main.expandEnvironment()
                                 ? Environment.expand(source, text, System.getenv())
                                 : ExpandedText.of(text));
         try {
-            return of(root, config, compactorRetention, List.of());
+            return of(root, main, List.of());
         } catch (ConfigException invalid) {
             // The conversion of a main file of Tempo 2 sets that key.
-            if (!config.enableLegacyOverrides() || !(root.get("overrides") instanceof YamlNode.Mapping tenants)) {
+            if (!main.config().overrides().enableLegacyOverrides()
+                    || !(root.get("overrides") instanceof YamlNode.Mapping tenants)) {
                 throw invalid;
             }
             var converted = ConfigMigration.convertTenants(root, tenants).orElseThrow(() -> invalid);
-            return of(converted.root(), config, compactorRetention, converted.notes());
+            return of(converted.root(), main, converted.notes());
         }
     }
 
-    private static TenantLimits of(
-            YamlNode.Mapping root, OverridesConfig config, Optional<Duration> compactorRetention, List<String> notes) {
-        InheritedLimits inherited = new InheritedLimits(config.defaults().compaction(), compactorRetention);
+    private static TenantLimits of(YamlNode.Mapping root, LoadedConfig main, List<String> notes) {
+        OverridesConfig config = main.config().overrides();
+        InheritedLimits inherited = new InheritedLimits(main);
         List<ConfigProblem> problems = new ArrayList<>();
         List<ConfigProblem> warnings = new ArrayList<>();
         notes.forEach(note -> warnings.add(new ConfigProblem(root.position(), "", note)));
@@ -177,8 +161,7 @@ public record TenantLimits(
                 scoped = LegacyLimits.toScoped(written);
             }
             Section limits = Section.zero(Schema.LIMITS);
-            fallBack(limits, config.defaults());
-            inherited.copyTo(limits.section("compaction"));
+            inherited.copyTo(limits);
             Decoder decoder = new Decoder();
             decoder.decode(scoped, limits, path);
             List<ConfigProblem> wrong = new ArrayList<>(decoder.problems());
@@ -229,25 +212,6 @@ public record TenantLimits(
                     warnings.add(warning);
                 }
             }
-        }
-
-        private static void fallBack(Section limits, Limits defaults) {
-            Limits.MetricsGenerator generator = defaults.metricsGenerator();
-            limits.setAt("ingestion.rate_strategy", text(defaults.ingestion().rateStrategy()));
-            limits.setAt("ingestion.rate_limit_bytes", defaults.ingestion().rateLimitBytes());
-            limits.setAt("ingestion.burst_size_bytes", defaults.ingestion().burstSizeBytes());
-            limits.setAt("ingestion.retry_info_enabled", defaults.ingestion().retryInfoEnabled());
-            limits.setAt(
-                    "metrics_generator.native_histogram_bucket_factor",
-                    generator.nativeHistogramBucketFactor());
-            limits.setAt(
-                    "metrics_generator.native_histogram_max_bucket_number",
-                    (long) generator.nativeHistogramMaxBucketNumber());
-            limits.setAt(
-                    "metrics_generator.native_histogram_min_reset_duration",
-                    generator.nativeHistogramMinResetDuration());
-            limits.setAt(
-                    "metrics_generator.span_name_sanitization", generator.spanNameSanitization());
         }
 
         private static String text(RateStrategy strategy) {

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.util.List;
 import java.util.Random;
 
 final class ConfigMigrationTest {
@@ -145,8 +146,7 @@ final class ConfigMigrationTest {
                 """;
         ConfigMigration.Result result = ConfigMigration.migrate("old", old);
         var limits =
-                TenantLimits.parse("new", result.yaml(), ConfigLoader.defaults().overrides(), false)
-                        .byTenant();
+                TenantLimits.parse("new", result.yaml(), ConfigLoader.load(List.of())).byTenant();
         assertThat(limits.get("audit.eu").compaction().blockRetention()).hasHours(2160);
         assertThat(limits.get("audit.eu").metricsGenerator().processors())
                 .containsExactly("span-metrics");

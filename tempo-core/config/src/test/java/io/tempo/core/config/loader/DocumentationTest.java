@@ -142,7 +142,7 @@ class DocumentationTest {
         LoadedConfig loaded = Documents.load(examples.get(0));
         assertThat(loaded.warnings()).isEmpty();
         TenantLimits limits =
-                TenantLimits.parse("example", examples.get(1), loaded.config().overrides(), false);
+                TenantLimits.parse("example", examples.get(1), loaded);
         assertThat(limits.byTenant()).containsOnlyKeys("team-a", "*");
     }
 

@@ -136,10 +136,9 @@ final class ProfileTest {
                     """)
     void entryInheritsTheRateAndBurstThatItLeavesOut(
             boolean multitenancy, String entry, long rate, long burst) throws IOException {
-        Config config = load("multitenancy_enabled: " + multitenancy);
+        LoadedConfig main = ConfigLoader.loadYaml("main", "multitenancy_enabled: " + multitenancy);
         TenantLimits entries =
-                TenantLimits.parse(
-                        "limits", "overrides: {a: {" + entry + "}}", config.overrides(), false);
+                TenantLimits.parse("limits", "overrides: {a: {" + entry + "}}", main);
         Limits.Ingestion limits = entries.byTenant().get("a").ingestion();
         assertThat(limits.rateLimitBytes()).isEqualTo(rate);
         assertThat(limits.burstSizeBytes()).isEqualTo(burst);

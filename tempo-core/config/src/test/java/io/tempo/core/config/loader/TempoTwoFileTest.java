@@ -3,8 +3,6 @@ package io.tempo.core.config.loader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tempo.core.config.OverridesConfig;
-
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,8 +56,7 @@ final class TempoTwoFileTest {
                   scoped: {ingestion: {rate_limit_bytes: 1}}
                   stated: {ingestion: {rate_limit_bytes: 1}, compaction: {block_retention: 1h}}
                 """;
-        return TenantLimits.parse(
-                "tenants", yaml, loaded.config().overrides(), false, loaded.compactorRetention());
+        return TenantLimits.parse("tenants", yaml, loaded);
     }
 
     /** An entry's retention of 0 stands for the compactor's. */
@@ -196,12 +193,9 @@ final class TempoTwoFileTest {
 
     @Test
     void runtimeFileIsConvertedToo() throws IOException {
-        OverridesConfig config =
-                load(OLD + RECEIVERS + "overrides: {per_tenant_override_config: o}")
-                        .config()
-                        .overrides();
+        LoadedConfig loaded = load(OLD + RECEIVERS + "overrides: {per_tenant_override_config: o}");
         String limits = "overrides: {a: {max_traces_per_user: 7, max_search_bytes_per_trace: 1}}";
-        assertThat(TenantLimits.parse("o", limits, config, false).warnings().toString())
+        assertThat(TenantLimits.parse("o", limits, loaded).warnings().toString())
                 .contains("removed overrides.a.max_search_bytes_per_trace");
     }
 

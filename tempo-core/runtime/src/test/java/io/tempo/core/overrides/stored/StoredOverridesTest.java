@@ -58,8 +58,7 @@ final class StoredOverridesTest {
         LoadedConfig loaded =
                 ConfigLoader.loadYaml(
                         "test", "overrides: {per_tenant_override_config: '" + runtime + "'}");
-        Overrides overrides =
-                Overrides.start(loaded.config().overrides(), false, new SimpleMeterRegistry());
+        Overrides overrides = Overrides.start(loaded, new SimpleMeterRegistry());
         StoredOverrides stored =
                 new StoredOverrides(
                         new OverridesStore(objects, hasTraces, true),
