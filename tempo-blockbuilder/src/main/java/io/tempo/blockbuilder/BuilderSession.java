@@ -69,6 +69,12 @@ final class BuilderSession implements AutoCloseable {
     /** Bytes of the records whose spans may be in memory together. One section may have more. */
     private static final long SECTIONS_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
+    /**
+     * Heap for the distinct texts of a section, beyond which it is spooled. It suits a heap of 512
+     * MiB, and is fixed, since spooling changes a block's bytes and all its writers must agree.
+     */
+    private static final long TEXT_BYTES = 120L << 20;
+
     private final BlockBuilderSettings settings;
     private final SpanLogReader reader;
     private final SpanLogAdmin admin;
@@ -375,7 +381,7 @@ final class BuilderSession implements AutoCloseable {
             lastEpoch = record.leaderEpoch();
             spans.add(record);
             // Long distinct values, such as prompts, take several times their size as columns.
-            if (spans.textBytes() > SECTIONS_BYTES) {
+            if (spans.textBytes() > TEXT_BYTES) {
                 spans.take();
                 return section(p, spool, /* spools= */ true);
             }

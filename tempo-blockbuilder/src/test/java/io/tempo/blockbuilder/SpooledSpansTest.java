@@ -9,14 +9,19 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
+import io.tempo.core.testing.FullSuite;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.LongStream;
 
 final class SpooledSpansTest {
 
@@ -59,6 +64,33 @@ final class SpooledSpansTest {
             assertThat(ids).hasSize(traces).isSorted();
             assertThat(spans).containsExactlyInAnyOrderElementsOf(spans(inMemory.columns(0)));
         }
+    }
+
+    /**
+     * A slow block-builder may overwrite the block of its successor, which can have another heap.
+     * So the section is spooled also here, where it would fit into memory.
+     */
+    @Test
+    @FullSuite
+    void sectionOfLongValuesIsSpooledWhateverTheHeap() throws Exception {
+        SteppedBuilder builder = new SteppedBuilder();
+        UUID block = builder.nextBlock(0);
+        long now = builder.kafka.clock().millis();
+        List<Long> ids = LongStream.rangeClosed(1, 135).boxed().toList();
+        for (long id : ids) {
+            byte[] value = SpanLogKit.value(SpanLogKit.span(id, id, now, 950_000 + (int) id));
+            builder.log.write(0, SteppedBuilder.TENANT.value(), now, value);
+            builder.log.flush();
+        }
+        builder.kafka.advance(Duration.ofMinutes(1));
+
+        builder.run();
+
+        assertThat(builder.storedSpans()).isEqualTo(ids);
+        assertThat(builder.store.meta(SteppedBuilder.TENANT, block))
+                .as("a row group for each range of 24 MiB")
+                .satisfies(
+                        meta -> assertThat(builder.store.open(meta).rowGroupCount()).isEqualTo(6));
     }
 
     private static List<String> spans(SpanColumns columns) {
