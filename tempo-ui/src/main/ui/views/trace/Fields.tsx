@@ -46,8 +46,8 @@ export function Fields({
             <dd class="text">
               {truncated.has(key) && (
                 <p class="truncated">
-                  Truncated when it was received: raise <code>distributor.max_attribute_bytes</code> to keep such values
-                  whole.
+                  Truncated when it was received, at <code>distributor.max_attribute_bytes</code> or, in microservices
+                  mode, to fit into a Kafka record.
                 </p>
               )}
               <Text text={textOf(value)} />

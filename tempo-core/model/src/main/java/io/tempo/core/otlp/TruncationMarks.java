@@ -127,7 +127,8 @@ public final class TruncationMarks {
             return Optional.empty();
         }
         return Optional.of(
-                "attributes were truncated at max_attribute_bytes: "
+                "attributes were truncated at max_attribute_bytes or, in microservices mode, to fit"
+                        + " into a Kafka record: "
                         + keys.stream()
                                 .limit(KEYS_NAMED)
                                 .map(key -> Ascii.truncate(key, 100, "…"))

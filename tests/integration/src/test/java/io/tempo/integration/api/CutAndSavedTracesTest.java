@@ -87,8 +87,10 @@ class CutAndSavedTracesTest {
         assertThat(imported.out()).contains("1 span imported", "0".repeat(30) + "a1");
         JsonNode trace = json(tempo, "/api/v2/traces/a1");
         assertThat(trace.has("status")).isFalse();
-        assertThat(trace.path("message").asText()).endsWith("max_attribute_bytes: prompt");
-        assertThat(show(tempo, "a1").err()).contains("max_attribute_bytes: prompt");
+        assertThat(trace.path("message").asText())
+                .contains("max_attribute_bytes")
+                .endsWith("Kafka record: prompt");
+        assertThat(show(tempo, "a1").err()).contains("Kafka record: prompt");
         assertThat(json(tempo, "/status/ingest").path("truncatedAttributes").asInt()).isEqualTo(1);
     }
 
