@@ -10,10 +10,9 @@
 
 server:
   # The HTTP API, Grafana's data source and the web UI. They listen on all interfaces, because the
-  # receivers below do, unless an address is given.
+  # receivers below do, unless an address is given. That address also applies to gRPC.
   http_listen_port: 3200
   # http_listen_address: localhost
-  # grpc_listen_address: localhost
   # grpc_listen_port: 9095
   # log_level: info
   # log_format: logfmt

@@ -99,7 +99,11 @@ public final class Profile {
         if (!file) {
             WITHOUT_FILE.forEach(entry -> set(entry.getKey(), entry.getValue()));
         }
-        if (!remoteClients && values.text("target").equals("all") && !(Boolean) values.at("peers.enabled")) {
+        boolean isSingle = values.text("target").equals("all") && !(Boolean) values.at("peers.enabled");
+        if (isSingle && remoteClients) {
+            // Both ports serve traces, so an address that restricts HTTP must not leave gRPC open.
+            set("server.grpc_listen_address", values.at("server.http_listen_address"));
+        } else if (isSingle) {
             set("server.http_listen_address", "localhost");
             set("server.grpc_listen_address", "localhost");
             set("internal_server.http_listen_address", "localhost");

@@ -78,6 +78,21 @@ final class ProfileTest {
         assertThat(addresses(load(yaml))).containsOnly("");
     }
 
+    /** The gRPC port serves queries too, so it must not stay open when HTTP is restricted. */
+    @ParameterizedTest
+    @CsvSource({
+        "'', localhost, localhost",
+        "'', 192.0.2.1, 192.0.2.1",
+        "-server.grpc-listen-address=0.0.0.0, localhost, 0.0.0.0",
+        "-target=backend-scheduler, localhost, ''"
+    })
+    void grpcOfAnOpenedSingleProcessFollowsTheHttpAddress(String flag, String http, String grpc)
+            throws IOException {
+        String yaml = OPEN_RECEIVER + "\nserver: {http_listen_address: " + http + "}";
+        Config config = flag.isEmpty() ? load(yaml) : load(yaml, flag);
+        assertThat(config.server().grpcListenAddress()).isEqualTo(grpc);
+    }
+
     @Test
     void imageListensOnAllInterfaces() {
         Config config = ConfigLoader.load(List.of(), Map.of("TEMPO_IN_IMAGE", "true")).config();
@@ -85,7 +100,7 @@ final class ProfileTest {
     }
 
     @Test
-    void writtenAddressAppliesToItsListenerOnly() throws IOException {
+    void writtenAddressOpensNoOtherListener() throws IOException {
         assertThat(addresses(load("server: {http_listen_address: ''}")))
                 .containsExactly("", "localhost", "localhost");
         assertThat(addresses(load(OPEN_RECEIVER, "-server.grpc-listen-address=localhost")))
