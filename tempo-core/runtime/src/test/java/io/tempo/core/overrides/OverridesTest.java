@@ -8,6 +8,7 @@ import io.tempo.core.config.Limits;
 import io.tempo.core.config.RateStrategy;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.config.loader.TenantLimits;
+import io.tempo.core.config.loader.UserLimits;
 import io.tempo.core.config.schema.ConfigException;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.testing.Eventually;
@@ -152,6 +153,9 @@ class OverridesTest {
             assertThat(written.processors()).isEmpty();
             assertThat(written.remoteWriteHeaders()).containsOnlyKeys("b");
             assertThat(written.maxActiveSeries()).isEqualTo(7);
+            assertThat(UserLimits.writtenIn(overrides.runtimeEntry(A).orElseThrow()))
+                    .as("keys that conflict with the overrides API")
+                    .isEmpty();
         }
     }
 

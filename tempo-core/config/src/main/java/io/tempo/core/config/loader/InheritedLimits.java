@@ -69,9 +69,18 @@ final class InheritedLimits {
 
     /** Sets the values that an entry's own keys then replace. */
     void copyTo(Section entry) {
-        Section copy = defaultLimits.copy();
-        KEYS.forEach(key -> entry.setAt(key, copy.at(key)));
+        KEYS.forEach(key -> copy(key, entry));
         entry.section("compaction").set(RETENTION, retention);
+    }
+
+    /** Copies single values, since a copied block would have them as written in the entry. */
+    private void copy(String path, Section entry) {
+        Object value = defaultLimits.at(path);
+        if (value instanceof Section block) {
+            block.schema().children().keySet().forEach(key -> copy(path + "." + key, entry));
+        } else {
+            entry.setAt(path, value);
+        }
     }
 
     /** Records which keys of {@code compaction} an entry leaves out. */
