@@ -4,9 +4,7 @@ import io.tempo.core.columns.ByteDictionary;
 import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
-import io.tempo.core.parquet.ParquetFile;
 
-import java.io.IOException;
 import java.util.BitSet;
 
 /**
@@ -17,9 +15,6 @@ final class RowGroupNames {
 
     /** A row group ends with the trace that takes its names above this number. */
     static final int MAX = 100_000;
-
-    /** A smaller dictionary has too few names to matter. */
-    private static final int SMALL_DICTIONARY_BYTES = 16 << 10;
 
     private final ByteDictionary names = new ByteDictionary(16);
 
@@ -51,19 +46,5 @@ final class RowGroupNames {
 
     boolean isFull() {
         return names.size() > MAX;
-    }
-
-    /** Estimates the names of a stored row group. Reads a dictionary only if it is large. */
-    static long of(RowRange range) throws IOException {
-        ParquetFile file = range.file;
-        long names = 0;
-        for (int leaf : new int[] {range.schema.spanName, range.schema.resourceServiceName}) {
-            if (!file.hasDictionary(range.rowGroup, leaf)) {
-                names += file.values(range.rowGroup, leaf);
-            } else if (file.dictionaryBytes(range.rowGroup, leaf) > SMALL_DICTIONARY_BYTES) {
-                names += range.dictionary(leaf).size();
-            }
-        }
-        return names;
     }
 }

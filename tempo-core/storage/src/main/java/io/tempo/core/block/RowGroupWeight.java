@@ -3,7 +3,6 @@ package io.tempo.core.block;
 import io.tempo.core.block.BlockSchema.AttributeLeaf;
 import io.tempo.core.block.BlockSchema.AttributeLeaves;
 
-import java.io.IOException;
 import java.util.List;
 
 /**
@@ -22,16 +21,14 @@ public record RowGroupWeight(double sizePerSpan, double memoryPerSpan) {
     private static final int ASSEMBLED_COPIES = 2;
 
     /**
-     * Estimates a row group from its footer, and from large dictionaries of names.
+     * Estimates a row group from its footer alone.
      *
      * @param assembled whether its spans are assembled to be written to other columns, so that all
      *     of their columns are in memory at once
-     * @param rowGroupBytes the size of a full row group, which is also that of one with {@link
-     *     RowGroupNames#MAX} names
+     * @param leastSize of the whole row group, for its {@linkplain MergedNames names}
      */
     public static RowGroupWeight of(
-            RowRange range, int[] spansOfRows, boolean assembled, long rowGroupBytes)
-            throws IOException {
+            RowRange range, int[] spansOfRows, boolean assembled, double leastSize) {
         long spans = 0;
         for (int row : spansOfRows) {
             spans += row;
@@ -45,8 +42,7 @@ public record RowGroupWeight(double sizePerSpan, double memoryPerSpan) {
         }
         long memory = COPIES * largest + (assembled ? ASSEMBLED_COPIES * all : 0);
         double each = Math.max(1, spans);
-        double ofNames = (double) rowGroupBytes * RowGroupNames.of(range) / RowGroupNames.MAX;
-        return new RowGroupWeight(Math.max(size(range, spans), ofNames) / each, memory / each);
+        return new RowGroupWeight(Math.max(size(range, spans), leastSize) / each, memory / each);
     }
 
     private static long size(RowRange range, long spans) {

@@ -7,6 +7,7 @@ import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSchema;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockWriter;
+import io.tempo.core.block.MergedNames;
 import io.tempo.core.parquet.RowMerge;
 import io.tempo.core.parquet.RowOrder;
 import io.tempo.core.parquet.RowSource;
@@ -102,8 +103,9 @@ public final class BlockMerger {
      */
     public Merged merge(List<BlockReader> inputs) throws IOException {
         List<MergeInput> open = new ArrayList<>();
+        MergedNames names = new MergedNames();
         for (BlockReader input : inputs) {
-            open.add(new MergeInput(input, spec, schema, filter));
+            open.add(new MergeInput(input, spec, schema, filter, names));
         }
         try {
             while (true) {

@@ -4,6 +4,7 @@ import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSchema;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockWriter;
+import io.tempo.core.block.MergedNames;
 import io.tempo.core.block.RowGroupWeight;
 import io.tempo.core.block.RowRange;
 import io.tempo.core.block.SortedTraces;
@@ -35,6 +36,7 @@ final class MergeInput {
     private final BlockSchema merged;
     private final DropFilter filter;
     private final long rowGroupBytes;
+    private final MergedNames names;
     private final boolean hasSameColumns;
     private final RowGroupCopier copier;
 
@@ -58,12 +60,19 @@ final class MergeInput {
      * @param spec of the merged block
      * @param merged its columns
      * @param filter selects the traces to drop; null keeps all
+     * @param names shared by all inputs
      */
-    MergeInput(BlockReader reader, BlockSpec spec, BlockSchema merged, DropFilter filter) {
+    MergeInput(
+            BlockReader reader,
+            BlockSpec spec,
+            BlockSchema merged,
+            DropFilter filter,
+            MergedNames names) {
         this.reader = reader;
         this.merged = merged;
         this.filter = filter;
         this.rowGroupBytes = spec.rowGroupBytes();
+        this.names = names;
         this.hasSameColumns =
                 reader.meta().version() == spec.version()
                         && reader.meta().dedicatedColumns().equals(spec.dedicatedColumns())
@@ -107,7 +116,7 @@ final class MergeInput {
             }
         }
         spans = spans(range);
-        weight = RowGroupWeight.of(range, spans, !hasSameColumns, rowGroupBytes);
+        weight = RowGroupWeight.of(range, spans, !hasSameColumns, rowGroupBytes * names.add(range));
         measured =
                 weight.memoryPerSpan() * rowGroupSpans() > MEASURED_BYTES
                         ? RowBytes.of(range.file, rowGroup, spans, LARGE_TRACE_BYTES)

@@ -248,6 +248,26 @@ class BlockMergerTest {
         assertThat(spans(merged, output)).isEqualTo(240_000);
     }
 
+    @Test
+    void namesThatRepeatInAllInputsDoNotEndARowGroup() throws IOException {
+        List<BlockReader> inputs = new ArrayList<>();
+        for (int block = 0; block < 24; block++) {
+            TestSpans spans = new TestSpans();
+            spans.service("shop");
+            Random routes = new Random(1);
+            for (int span = 0; span < 5_000; span++) {
+                long trace = 1 + 24L * (span / 100) + block;
+                spans.span(trace, span + 1, 0, "GET /" + routes.nextLong());
+            }
+            inputs.add(block(spans.columns()));
+        }
+
+        BlockMeta merged = merge(inputs, null).meta();
+
+        assertThat(merged.totalRecords()).isOne();
+        assertThat(spans(merged, output)).isEqualTo(120_000);
+    }
+
     private static SpanColumns columns(long seed) {
         RandomTraces traces = new RandomTraces(new Random(seed));
         List<byte[]> requests = new ArrayList<>();
