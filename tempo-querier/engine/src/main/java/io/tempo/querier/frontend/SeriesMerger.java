@@ -233,9 +233,8 @@ final class SeriesMerger implements Merger {
 
     private MetricsAnswer finish(int fromInterval) {
         List<Series> series = task.plan().finish(all);
-        boolean isFull = maxSeries > 0 && series.size() >= maxSeries;
-        boolean truncated = isFull || task.plan().request().groupHalvings() > 0;
-        List<Series> shown = isFull ? List.copyOf(series.subList(0, maxSeries)) : series;
+        boolean truncated = maxSeries > 0 && series.size() >= maxSeries;
+        List<Series> shown = truncated ? List.copyOf(series.subList(0, maxSeries)) : series;
         long samples = shown.stream().mapToLong(Series::sampleCount).sum();
         session.hold(all.memoryBytes() + samples * Series.SAMPLE_BYTES);
         return new MetricsAnswer(
@@ -243,8 +242,23 @@ final class SeriesMerger implements Merger {
                 shown,
                 fromInterval,
                 truncated,
-                Stream.concat(all.warnings().stream(), warningsOfSample.stream()).toList(),
+                warnings(),
                 session.work());
+    }
+
+    private List<String> warnings() {
+        List<String> warnings = new ArrayList<>();
+        int halvings = task.plan().request().groupHalvings();
+        if (halvings > 0) {
+            warnings.add(
+                    "All series would exceed the query's memory, so only one in "
+                            + (1L << halvings)
+                            + " groups was counted, and topk, bottomk and comparisons see only"
+                            + " these. Group by fewer attributes, filter, or use a longer step");
+        }
+        warnings.addAll(all.warnings());
+        warnings.addAll(warningsOfSample);
+        return warnings;
     }
 
     /** Returns the first interval that lies entirely after a time. */

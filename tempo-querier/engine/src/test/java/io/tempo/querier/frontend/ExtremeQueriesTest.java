@@ -124,7 +124,12 @@ final class ExtremeQueriesTest {
 
             assertThat(answer.truncated()).isTrue();
             assertThat(answer.series()).hasSize(10).allMatch(series -> sum(series) == 4);
-            assertThat(metrics(server, query, 2000).truncated()).isTrue();
+            MetricsAnswer belowLimit = metrics(server, query, 2000);
+            assertThat(belowLimit.truncated()).isFalse();
+            assertThat(belowLimit.warnings())
+                    .singleElement()
+                    .asString()
+                    .containsPattern("memory.* one in \\d+ groups.*topk");
         }
     }
 
