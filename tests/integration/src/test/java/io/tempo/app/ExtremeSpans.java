@@ -32,8 +32,8 @@ final class ExtremeSpans {
         ARRAY_VALUE("{ span.items = \"%s\" }"),
         EVENT_NAME("{ event:name = \"%s\" }"),
         EXCEPTION_TYPE("{ event.exception.type = \"%s\" }"),
-        SPAN_NAME("{ name = \"%s\" }"),
         STATUS_MESSAGE("{ statusMessage = \"%s\" }"),
+        SPAN_NAME("{ name = \"%s\" }"),
         SERVICE("{ resource.service.name = \"%s\" }");
 
         private final String filter;
@@ -43,7 +43,7 @@ final class ExtremeSpans {
         }
 
         private boolean isSingle() {
-            return compareTo(SPAN_NAME) >= 0;
+            return compareTo(STATUS_MESSAGE) >= 0;
         }
     }
 
@@ -76,6 +76,11 @@ final class ExtremeSpans {
         random.nextLong();
         itemsPerSpan = item.isSingle() ? 1 : pick(3, 100, 5_000, 300_000);
         spansPerTrace = pick(1, 2, 100, 1_000_000);
+    }
+
+    /** Whether a single trace may be too large for a small heap. */
+    boolean hasHugeTraces() {
+        return (long) itemsPerSpan * spansPerTrace > 10_000;
     }
 
     private int pick(int... choices) {

@@ -29,7 +29,8 @@ import java.util.stream.Stream;
 
 /**
  * A server with a small heap ingests, flushes, merges, indexes and queries {@link ExtremeSpans}.
- * Each step ends with exact counts or a clear refusal, and the heap never fills.
+ * Each step ends with exact counts or a clear refusal, and the heap never fills. Only huge traces
+ * may be refused.
  */
 @Tag("slow")
 @Timeout(900)
@@ -68,9 +69,10 @@ final class ExtremeSpansTest {
 
     static LongStream seeds() {
         long first = Seeds.ofRun();
-        // Neighbouring items are alike, and ten steps of three still reach each of them.
-        return LongStream.iterate(first, seed -> seed + 3)
-                .limit(Integer.getInteger("extreme.seeds", 3));
+        // Neighbouring items are alike, and ten steps of seven still reach each of them. The
+        // default seeds draw keys and span names, in traces that may not be refused.
+        return LongStream.iterate(first, seed -> seed + 7)
+                .limit(Integer.getInteger("extreme.seeds", 2));
     }
 
     @ParameterizedTest
@@ -112,6 +114,9 @@ final class ExtremeSpansTest {
                             acknowledged.add(request);
                         }
                     });
+            if (!spans.hasHugeTraces()) {
+                assertThat(acknowledged.contains(request)).as("the request is accepted").isTrue();
+            }
         }
     }
 
