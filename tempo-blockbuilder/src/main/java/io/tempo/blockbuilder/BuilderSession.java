@@ -15,6 +15,7 @@ import io.tempo.core.ingest.kafka.SpanLogDecoder;
 import io.tempo.core.ingest.kafka.SpanLogReader;
 import io.tempo.core.ingest.kafka.SpanLogTick;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
+import io.tempo.core.model.SizeSettings;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.retry.Intervals;
 import io.tempo.core.storage.Concurrently;
@@ -73,7 +74,7 @@ final class BuilderSession implements AutoCloseable {
      * Heap for the distinct texts of a section, beyond which it is spooled. It suits a heap of 512
      * MiB, and is fixed, since spooling changes a block's bytes and all its writers must agree.
      */
-    private static final long TEXT_BYTES = 120L << 20;
+    private static final long TEXT_BYTES = SizeSettings.get("spooledTextBytes", 120 << 20);
 
     private final BlockBuilderSettings settings;
     private final SpanLogReader reader;
@@ -382,6 +383,7 @@ final class BuilderSession implements AutoCloseable {
             spans.add(record);
             // Long distinct values, such as prompts, take several times their size as columns.
             if (spans.textBytes() > TEXT_BYTES) {
+                LOG.info("a section of partition {} has too much text for the heap, and goes through a temporary file", p.number());
                 spans.take();
                 return section(p, spool, /* spools= */ true);
             }

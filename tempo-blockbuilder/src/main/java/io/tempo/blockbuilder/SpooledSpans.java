@@ -2,6 +2,7 @@ package io.tempo.blockbuilder;
 
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanColumnsBuilder;
+import io.tempo.core.model.SizeSettings;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.otlp.OtlpColumnAppender;
 import io.tempo.core.otlp.OtlpScanner;
@@ -20,7 +21,7 @@ import java.util.stream.IntStream;
 final class SpooledSpans {
 
     /** The trace of every span that completes so many bytes is a sample. */
-    private static final int SAMPLE_BYTES = 1 << 20;
+    private static final int SAMPLE_BYTES = SizeSettings.get("spoolSampleBytes", 1 << 20);
 
     private static final int SAMPLES_PER_RANGE = 24;
 

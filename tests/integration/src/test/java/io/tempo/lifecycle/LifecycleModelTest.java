@@ -35,6 +35,7 @@ import static io.tempo.lifecycle.Mechanism.RETRY_AFTER_RESTART;
 import static io.tempo.lifecycle.Mechanism.RETRY_OF_REDACTED_SPANS;
 import static io.tempo.lifecycle.Mechanism.SAMPLED_CHARTS;
 import static io.tempo.lifecycle.Mechanism.SPAN_AT_END_OF_RANGE;
+import static io.tempo.lifecycle.Mechanism.SPOOLED_SECTION;
 import static io.tempo.lifecycle.Mechanism.STORE_MISSED;
 import static io.tempo.lifecycle.Mechanism.TRUNCATED_EARLIER_BLOCKS;
 import static io.tempo.lifecycle.Mechanism.UNDELETABLE_BLOCK;
@@ -204,6 +205,14 @@ class LifecycleModelTest {
                         + ",2,PUSH_BURST:1,STORE_FOREIGN_OBJECTS:1,REDACT_USER:1,AWAIT_REDACTIONS:1,"
                         + "CHECK_AT_REST:1,STORE_FOREIGN_OBJECTS:2,PASS_UNTIL_ALL_HAS_EXPIRED:1",
                 FINISHED_REDACTIONS);
+    }
+
+    @Test
+    @FullSuite
+    void spooledSectionsKeepAllPromises() throws IOException {
+        check(
+                "MICROSERVICES,2,PUSH_EVEN_TRAFFIC:1,RETRY,CRASH_DURING_WRITES:1,CHECK_AT_REST",
+                SPOOLED_SECTION);
     }
 
     @Test

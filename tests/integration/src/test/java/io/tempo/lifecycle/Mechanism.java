@@ -49,6 +49,7 @@ enum Mechanism {
     LOG_FOLDER_RECREATED("was deleted, and has been created again"),
     STORE_MISSED("is not the store that this server has used"),
     WAIT_FOR_LIVE_STORE("has not deleted its copies"),
+    SPOOLED_SECTION("goes through a temporary file"),
     RESUMED_AT_TRUNCATION("where the log was truncated"),
     RESUMED_WITHOUT_EPOCH("No leader epoch tells"),
     LOG_TAKEOVER("taking over the log of");

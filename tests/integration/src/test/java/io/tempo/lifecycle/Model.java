@@ -39,6 +39,8 @@ final class Model implements AutoCloseable {
                     "smallGroupBlocks", 2,
                     "fullGroupBlocks", 4,
                     "manyBlocks", 4,
+                    "spooledTextBytes", 1000,
+                    "spoolSampleBytes", 1000,
                     "commitMetadataLength", 40);
 
     final Simulation simulation;
