@@ -160,12 +160,13 @@ final class IngestOverloadTest {
     }
 
     private Void send(TempoClient client, byte[] body) throws IOException, InterruptedException {
-        HttpResponse<String> response;
-        while ((response = client.post("/v1/traces", TempoClient.OTLP, body)).statusCode() != 200) {
+        HttpResponse<String> response = client.post("/v1/traces", TempoClient.OTLP, body);
+        while (response.statusCode() != 200) {
             assertThat(response.statusCode()).as(response.body()).isIn(429, 503);
             assertThat(response.body()).doesNotContain("RATE_LIMITED", "LIVE_TRACES_EXCEEDED");
             refusals.incrementAndGet();
             Thread.sleep(Duration.ofMillis(500)); // a client's backoff
+            response = client.post("/v1/traces", TempoClient.OTLP, body);
         }
         return null;
     }

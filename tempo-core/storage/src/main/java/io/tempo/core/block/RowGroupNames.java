@@ -23,6 +23,7 @@ final class RowGroupNames {
 
     private ByteStrings strings = ByteStrings.EMPTY;
 
+    @SuppressWarnings("ReferenceEquality") // ids belong to one list of strings
     void add(SpanColumns columns, TraceLayout layout, int trace) {
         if (columns.strings != strings) {
             strings = columns.strings;

@@ -42,7 +42,8 @@ public record RowGroupWeight(double sizePerSpan, double memoryPerSpan) {
         }
         long memory = COPIES * largest + (assembled ? ASSEMBLED_COPIES * all : 0);
         double each = Math.max(1, spans);
-        return new RowGroupWeight(Math.max(size(range, spans), leastSize) / each, memory / each);
+        return new RowGroupWeight(
+                Math.max((double) size(range, spans), leastSize) / each, memory / each);
     }
 
     private static long size(RowRange range, long spans) {

@@ -16,9 +16,9 @@ final class GridTest {
 
         int copies = 0;
         for (int row = 1; row <= rows; row++) {
-            double[] before = grid.cells;
+            int before = grid.cells.length;
             grid.grow(row);
-            copies += grid.cells == before ? 0 : 1;
+            copies += grid.cells.length == before ? 0 : 1;
         }
 
         assertThat(copies).isLessThan(50);
