@@ -25,7 +25,7 @@ public record RowGroupWeight(double sizePerSpan, double memoryPerSpan) {
      *
      * @param assembled whether its spans are assembled to be written to other columns, so that all
      *     of their columns are in memory at once
-     * @param leastSize of the whole row group, for its {@linkplain MergedNames names}
+     * @param leastSize of the whole row group, for its {@linkplain RowGroupNames.OfMerge names}
      */
     public static RowGroupWeight of(
             RowRange range, int[] spansOfRows, boolean assembled, double leastSize) {

@@ -7,7 +7,7 @@ import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSchema;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockWriter;
-import io.tempo.core.block.MergedNames;
+import io.tempo.core.block.RowGroupNames;
 import io.tempo.core.parquet.RowMerge;
 import io.tempo.core.parquet.RowOrder;
 import io.tempo.core.parquet.RowSource;
@@ -103,7 +103,7 @@ public final class BlockMerger {
      */
     public Merged merge(List<BlockReader> inputs) throws IOException {
         List<MergeInput> open = new ArrayList<>();
-        MergedNames names = new MergedNames();
+        RowGroupNames.OfMerge names = new RowGroupNames.OfMerge();
         for (BlockReader input : inputs) {
             open.add(new MergeInput(input, spec, schema, filter, names));
         }

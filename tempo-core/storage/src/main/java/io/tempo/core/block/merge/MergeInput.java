@@ -4,7 +4,7 @@ import io.tempo.core.block.BlockReader;
 import io.tempo.core.block.BlockSchema;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockWriter;
-import io.tempo.core.block.MergedNames;
+import io.tempo.core.block.RowGroupNames;
 import io.tempo.core.block.RowGroupWeight;
 import io.tempo.core.block.RowRange;
 import io.tempo.core.block.SortedTraces;
@@ -36,7 +36,7 @@ final class MergeInput {
     private final BlockSchema merged;
     private final DropFilter filter;
     private final long rowGroupBytes;
-    private final MergedNames names;
+    private final RowGroupNames.OfMerge names;
     private final boolean hasSameColumns;
     private final RowGroupCopier copier;
 
@@ -67,7 +67,7 @@ final class MergeInput {
             BlockSpec spec,
             BlockSchema merged,
             DropFilter filter,
-            MergedNames names) {
+            RowGroupNames.OfMerge names) {
         this.reader = reader;
         this.merged = merged;
         this.filter = filter;
