@@ -393,7 +393,8 @@ class LifecycleModelTest {
     @FullSuite
     void redactionFindsServiceThatOnlyLogs() throws IOException {
         check(
-                "MONOLITHIC,1,PUSH_BURST,PASS_HOURS,REDACT_LOGGING_SERVICE:1,AWAIT_REDACTIONS",
+                "MONOLITHIC,1,PUSH:1,PUSH:2,PUSH_BURST,PASS_HOURS,REDACT_LOGGING_SERVICE:1,"
+                        + "AWAIT_REDACTIONS",
                 REDACTED_LOG_RECORDS,
                 FINISHED_REDACTIONS);
     }
