@@ -65,7 +65,9 @@ record ReplayStart(long offset, boolean aligned, long knownStart) {
             return of(byTime, first, built, needed);
         }
         SectionStart most = SectionStart.before(log, partition, size, window.mostMillis());
-        if (needed < most.offset()) {
+        // Without a record that recent, this clock may be days ahead, and the spans in no block new.
+        long end = log.end(partition);
+        if (needed < most.offset() && log.firstSince(partition, window.mostMillis()) < end) {
             return of(most, first, built, built);
         }
         return needed < first

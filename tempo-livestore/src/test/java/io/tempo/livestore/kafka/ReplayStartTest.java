@@ -120,6 +120,16 @@ final class ReplayStartTest {
                 reader.times(), PARTITION, SIZE, WINDOW, new InBlocks(inBlocks, unknownFrom));
     }
 
+    @Test
+    void readsWhatIsInNoBlockAlthoughTheClockIsDaysAhead() {
+        long ahead = Duration.ofDays(39).toMillis();
+        ReplayStart.Window window =
+                new ReplayStart.Window(WINDOW.oldestMillis() + ahead, WINDOW.mostMillis() + ahead);
+
+        assertThat(ReplayStart.find(reader.times(), PARTITION, SIZE, window, new InBlocks(2, 2)))
+                .isEqualTo(new ReplayStart(2, true, 2));
+    }
+
     @ParameterizedTest
     @CsvSource({"18, 15", "10, 10", "2, 5"})
     void readingBeginsWithinTheWindowAtTheFirstBlockThatQueriesMayNotKnow(

@@ -513,6 +513,17 @@ class LifecycleModelTest {
 
     @Test
     @FullSuite
+    void liveStoreWhoseClockIsDaysAheadReadsWhatIsInNoBlock() throws IOException {
+        check(
+                "MICROSERVICES,660317024,PUSH:976,REDACT_BY_ID:627,OVERTAKE_RECEIVER:63,"
+                        + "RESTART:645,QUERY:113,REDACT_LOGGING_SERVICE:599,"
+                        + "TRUNCATE_RECEIVER_TOPIC:519,PUSH:821,QUERY:649,SET_CLOCK_AHEAD:201,"
+                        + "RESTART:429,RETRY:80,CHANGE_POLICY:555,ADD_RECEIVER_PARTITION:61,"
+                        + "QUERY:37");
+    }
+
+    @Test
+    @FullSuite
     void redactionEndsAlthoughTheLastTickWasTruncated() throws IOException {
         check(
                 "MICROSERVICES,660314834,PASS_HOURS:161,REDACT_LOGGING_SERVICE:84,PUSH:676,"
