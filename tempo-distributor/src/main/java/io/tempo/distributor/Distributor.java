@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.grpc.Status;
-import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.DistributorConfig;
 import io.tempo.core.ingest.IngestBackpressureException;
@@ -17,6 +16,7 @@ import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.otlp.SpanRejection;
 import io.tempo.core.server.RequestException;
+import io.tempo.core.tasks.Outcomes;
 import io.tempo.core.tasks.RateLimitedLogger;
 
 import java.time.Duration;
@@ -41,6 +41,7 @@ public final class Distributor {
     private final LongSupplier nanoClock;
     private final Duration retryAfter;
     private final DistributorMetrics metrics;
+    private final Outcomes pushes;
     private final SpanDebugging debugging;
     private final ServiceSpanCounts services = new ServiceSpanCounts();
     private final boolean takesLogs;
@@ -75,6 +76,7 @@ public final class Distributor {
         this.limits = limits;
         this.retryAfter = config.retryAfterOnResourceExhausted();
         this.metrics = new DistributorMetrics(registry);
+        this.pushes = Outcomes.ofPushes(registry);
         this.debugging = new SpanDebugging(config, registry);
         this.takesLogs = config.exceptionsFromLogs();
         this.logRecords = new LogRecordCounts(registry);
@@ -104,11 +106,13 @@ public final class Distributor {
         return refusedOrigins;
     }
 
-    /** As {@link DistributorMetrics#droppedRecords}. */
-    Counter droppedRecords(String reason) {
-        return metrics.droppedRecords(reason);
+    DistributorMetrics metrics() {
+        return metrics;
     }
 
+    Outcomes pushes() {
+        return pushes;
+    }
     /** The counters of a receiver, to pass to {@link #ingest}. */
     Transport transport(String receiver, String transport) {
         return metrics.transport(receiver, transport);
@@ -234,6 +238,7 @@ public final class Distributor {
                 metrics.received(attempts.tenant, attempts.bytes, spans);
             }
             Receipt receipt = attempts.store();
+            pushes.succeeded();
             transport.accepted().increment(spans - receipt.rejectedSpans());
             transport.refused().increment(receipt.rejectedSpans());
             metrics.pushDuration.record(System.nanoTime() - beganNanos, TimeUnit.NANOSECONDS);

@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.Timer;
 import io.tempo.core.metrics.Histograms;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.AttributeTruncation;
+import io.tempo.core.tasks.Outcomes;
 
 import java.util.Map;
 
@@ -41,6 +42,11 @@ final class DistributorMetrics {
         return Counter.builder("tempo_distributor_records_dropped_total")
                 .tag("reason", reason)
                 .register(registry);
+    }
+
+    /** As {@link Outcomes#addTask}. */
+    Outcomes addTask(String name) {
+        return Outcomes.addTask(name, registry);
     }
 
     void ingress(TenantId tenant, int bytes) {

@@ -10,6 +10,9 @@ import io.tempo.core.server.RequestBody;
 import io.tempo.core.server.RequestException;
 import io.tempo.core.server.Requester;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -17,6 +20,8 @@ import java.util.concurrent.Executor;
 
 /** Spans over gRPC: calls of one method whose messages are of one format. */
 final class GrpcReceiver extends RawUnaryGrpcService {
+
+    private static final Logger log = LoggerFactory.getLogger(GrpcReceiver.class);
 
     private final String limitKey;
     private final Inlet inlet;
@@ -42,7 +47,8 @@ inlet.checkRoom(messages);
 
 @Override
 protected HttpResponse refuse(Throwable failure) {
-        return failure(RequestException.namingLimit(failure, limitKey));
+        Throwable named = RequestException.namingLimit(failure, limitKey);
+        return failure(inlet.failed(RequestException.of(named, log)));
     }
 
     private byte[] ingest(ServiceRequestContext ctx, HttpRequest request, RequestBody message) {

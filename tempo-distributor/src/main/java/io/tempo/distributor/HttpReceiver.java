@@ -86,9 +86,10 @@ final class HttpReceiver implements HttpService {
                     formats.stream()
                             .map(ReceiverSpec.HttpFormat::mediaType)
                             .collect(Collectors.joining(" or "));
-            return PlainText.of(
-                    HttpStatus.UNSUPPORTED_MEDIA_TYPE,
-                    "unsupported Content-Type " + request.contentType() + ": expected " + known);
+            String reason =
+                    "unsupported Content-Type " + request.contentType() + ": expected " + known;
+            inlets.getFirst().failed(reason);
+            return PlainText.of(HttpStatus.UNSUPPORTED_MEDIA_TYPE, reason);
         }
         WireFormat format = inlet.format();
         try {
@@ -105,10 +106,11 @@ final class HttpReceiver implements HttpService {
                                 (receipt, failure) ->
                                         failure == null
                                                 ? respond(format.accepted(receipt), null)
-                                                : refuse(
-                                                        RequestException.namingLimit(
-                                                                failure, limitKey),
-                                                        format)));
+                                                : refuse(inlet.failed(refusal(failure)), format)));
+    }
+
+    private RequestException refusal(Throwable failure) {
+        return RequestException.of(RequestException.namingLimit(failure, limitKey), log);
     }
 
     private Inlet inlet(HttpRequest request) {

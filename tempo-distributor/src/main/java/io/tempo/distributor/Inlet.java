@@ -1,7 +1,6 @@
 package io.tempo.distributor;
 
 import io.grpc.Status;
-import io.micrometer.core.instrument.Counter;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.RequestException;
@@ -93,13 +92,33 @@ final class Inlet {
         return distributor.allowance(tenant);
     }
 
-    /** As {@link Distributor#droppedRecords}. */
-    Counter droppedRecords(String reason) {
-        return distributor.droppedRecords(reason);
+    DistributorMetrics metrics() {
+        return distributor.metrics();
+    }
+
+    /** Counts a refused request, whatever the cause, for the cluster status. */
+    void failed(String reason) {
+        if (!(format instanceof OtlpLogsFormat)) {
+            distributor.pushes().failed(reason);
+        }
+    }
+
+    /** As {@link #failed(String)}, unless the client has left; returns the refusal. */
+    RequestException failed(RequestException refusal) {
+        if (refusal.code() != Status.Code.CANCELLED) {
+            failed(refusal.getMessage());
+        }
+        return refusal;
+    }
+
+    /** Counts and logs a message that is dropped without a response. */
+    void dropped(String reason) {
+        refused(reason);
+        failed(reason);
     }
 
     /** Counts and logs a message that is refused before its spans can be counted. */
-    void refused(String reason) {
+    private void refused(String reason) {
         transport.refusedMessages().increment();
         if (format instanceof OtlpLogsFormat) {
             distributor.logRecords().refusedRequest(reason);

@@ -15,6 +15,7 @@ import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.OtlpException;
 import io.tempo.core.otlp.OtlpScanner;
 import io.tempo.core.server.RequestException;
+import io.tempo.core.tasks.Outcomes;
 import io.tempo.distributor.format.OtlpAssembler;
 
 import org.apache.kafka.clients.consumer.CloseOptions;
@@ -63,6 +64,7 @@ final class KafkaReceiver implements AutoCloseable {
     private static final Duration POLL_TIME = Duration.ofMillis(500);
     private static final Duration POLL_TIME_WITH_BACKLOG = Duration.ofMillis(100);
     private static final Duration TOPIC_CHECK_INTERVAL = Duration.ofMinutes(1);
+    private static final Duration CONTACT_INTERVAL = Duration.ofSeconds(10);
     private static final BackoffConfig RETRIES =
             new BackoffConfig(Duration.ofMillis(100), Duration.ofSeconds(10));
 
@@ -93,6 +95,7 @@ final class KafkaReceiver implements AutoCloseable {
     private final boolean usesEpochs;
     private final Counter deletedRecords;
     private final Counter truncatedRecords;
+    private final Outcomes outcomes;
 
     /** An outage of the brokers can last longer than retries are recognized. */
     private final Map<TopicPartition, FailedCommit> failedCommits = new HashMap<>();
@@ -127,8 +130,9 @@ final class KafkaReceiver implements AutoCloseable {
         this.environment = environment;
         initialOffsets = new InitialOffsets(config.initialOffset());
         usesEpochs = config.useLeaderEpoch();
-        deletedRecords = inlet.droppedRecords("deleted");
-        truncatedRecords = inlet.droppedRecords("truncated");
+        deletedRecords = inlet.metrics().droppedRecords("deleted");
+        truncatedRecords = inlet.metrics().droppedRecords("truncated");
+        outcomes = inlet.metrics().addTask("kafka-receiver");
         thread = Thread.ofPlatform().name("kafka-receiver").daemon().unstarted(this::run);
     }
 
@@ -182,9 +186,14 @@ final class KafkaReceiver implements AutoCloseable {
                     "consuming spans from Kafka topics {} failed, will retry: {}",
                     topics,
                     e.toString());
+            failed(e.toString());
             disconnect();
             return RETRIES.after(++failures);
         }
+    }
+
+    private void failed(String reason) {
+        outcomes.failed("the Kafka receiver cannot consume topics " + topics + ": " + reason);
     }
 
     private void disconnect() {
@@ -218,6 +227,7 @@ final class KafkaReceiver implements AutoCloseable {
         private final Map<TopicPartition, TenantOffsets> offsets = new HashMap<>();
 
         private long topicCheckNanos = nanos();
+        private long contactNanos = nanos();
 
         Session(Consumer<byte[], byte[]> consumer) {
             this.consumer = consumer;
@@ -240,6 +250,7 @@ final class KafkaReceiver implements AutoCloseable {
             records.nextOffsets().forEach(this::reached);
             backlog.store();
             commit(records.partitions());
+            checkContact(!records.isEmpty());
             offsets.forEach(this::takeTurns);
             Set<TopicPartition> paused = new HashSet<>();
             offsets.forEach(
@@ -252,6 +263,32 @@ final class KafkaReceiver implements AutoCloseable {
                     });
             consumer.pause(paused);
             consumer.resume(Sets.difference(consumer.paused(), paused));
+        }
+
+        /** A consumer waits for lost brokers without an error, as it does for an idle topic. */
+        private void checkContact(boolean hasFetched) {
+            if (!hasFetched && nanos() - contactNanos < CONTACT_INTERVAL.toNanos()) {
+                return;
+            }
+            try {
+                if (!hasFetched) {
+                    var _ =
+                            offsets.isEmpty()
+                                    ? consumer.listTopics(BROKER_TIME)
+                                    : consumer.committed(Set.copyOf(offsets.keySet()), BROKER_TIME);
+                }
+                outcomes.succeeded();
+            } catch (TimeoutException e) {
+                failed(silence());
+            }
+            contactNanos = nanos();
+        }
+
+        private String silence() {
+            return "no response from the brokers at %s, will retry: %s"
+                    .formatted(
+                            settings.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG),
+                            environment.clients().explainTimeout(settings));
         }
 
         private ConsumerRecords<byte[], byte[]> poll() {
@@ -307,7 +344,7 @@ final class KafkaReceiver implements AutoCloseable {
                 backlog.add(owner, partition, taken.get(), request);
             } catch (RequestException | OtlpException | IllegalArgumentException e) {
                 taken.get().skip();
-                inlet.refused(
+                inlet.dropped(
                         "skipped offset %d of %s: %s"
                                 .formatted(record.offset(), partition, e.getMessage()));
             }
@@ -498,12 +535,9 @@ final class KafkaReceiver implements AutoCloseable {
                             topic);
                 }
             } catch (TimeoutException e) {
+                failed(silence());
                 if (warn) {
-                    log.warn(
-                            "{}: no response from the brokers at {}, will retry: {}",
-                            key,
-                            settings.get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG),
-                            environment.clients().explainTimeout(settings));
+                    log.warn("{}: {}", key, silence());
                 }
             }
         }

@@ -119,7 +119,7 @@ final class UdpReceiver implements AutoCloseable {
             } catch (ClosedChannelException closed) {
                 return;
             } catch (IOException e) {
-                inlet.refused("receiving a datagram failed: " + e.getMessage());
+                inlet.dropped("receiving a datagram failed: " + e.getMessage());
             }
         }
     }
@@ -127,12 +127,12 @@ final class UdpReceiver implements AutoCloseable {
     private void enqueue(ByteBuffer datagram) {
         int length = datagram.remaining();
         if (length > config.maxPacketSize()) {
-            inlet.refused("a datagram of " + length + " bytes exceeds max_packet_size");
+            inlet.dropped("a datagram of " + length + " bytes exceeds max_packet_size");
             return;
         }
         // A throttled queue must leave memory for the other receivers.
         if (!budget.tryAcquireShare(length, queuedBytes.get(), 1)) {
-            inlet.refused(
+            inlet.dropped(
                     "the memory for request bodies is used up; raise the heap (-Xmx) if this"
                             + " happens often");
             return;
@@ -144,7 +144,7 @@ final class UdpReceiver implements AutoCloseable {
             workers.execute(() -> store(message));
         } catch (RejectedExecutionException full) {
             release(length);
-            inlet.refused("the queue of datagrams is full; raise queue_size or workers");
+            inlet.dropped("the queue of datagrams is full; raise queue_size or workers");
         }
     }
 
@@ -152,8 +152,8 @@ final class UdpReceiver implements AutoCloseable {
         try {
             // The size of a datagram bounds its conversion.
             inlet.ingest(tenant, message, message.length, OtlpAssembler.Memory.UNLIMITED);
-        } catch (RequestException counted) {
-            // Already counted and logged; there is no way to answer.
+        } catch (RequestException logged) {
+            inlet.failed(logged.getMessage()); // there is no way to answer
         } catch (RuntimeException e) {
             log.error("storing the spans of a UDP datagram failed", e);
         } finally {

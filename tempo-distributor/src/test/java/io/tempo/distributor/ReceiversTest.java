@@ -26,6 +26,7 @@ import io.tempo.core.ingest.PushResult;
 import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Gate;
+import io.tempo.core.tasks.Outcomes;
 import io.tempo.core.testing.Eventually;
 
 import org.junit.jupiter.api.AfterAll;
@@ -432,6 +433,21 @@ class ReceiversTest {
         } finally {
             httpPort = singleTenantPort;
         }
+    }
+
+    @Test
+    void eachRefusedPushCountsOnceForTheStatus() throws Exception {
+        Outcomes.Counts before = distributor.pushes().counts();
+        post(PROTOBUF, Requests.of(1).toByteArray());
+        post(PROTOBUF, new byte[] {1, 2, 3});
+        post(JSON, new byte[] {1, 2, 3});
+        post("text/plain", new byte[1]);
+        post(PROTOBUF, new byte[MAX_BODY + 1]);
+
+        Outcomes.Counts after = distributor.pushes().counts();
+        assertThat(after.succeeded() - before.succeeded()).isOne();
+        assertThat(after.failed() - before.failed()).isEqualTo(4);
+        assertThat(after.reason()).contains("max_request_body_size");
     }
 
     @Test

@@ -12,6 +12,6 @@ record LiveContext(
         WriteProblems problems) {
 
     LiveContext(LiveStoreSettings settings, TenantPolicy policy, Clock clock, LiveStoreMetrics metrics, LiveMemory memory) {
-        this(settings, policy, clock, metrics, memory, new WriteProblems());
+        this(settings, policy, clock, metrics, memory, new WriteProblems(metrics.registry));
     }
 }

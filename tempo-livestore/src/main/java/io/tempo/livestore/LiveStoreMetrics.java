@@ -23,7 +23,7 @@ import java.util.function.ToLongFunction;
 /** What is measured, under the reference's names where it has them. */
 final class LiveStoreMetrics {
 
-    private final MeterRegistry registry;
+    final MeterRegistry registry;
     private final Map<Segment.CutReason, Counter> blocksCut =
             new EnumMap<>(Segment.CutReason.class);
     final Counter blocksCompleted;

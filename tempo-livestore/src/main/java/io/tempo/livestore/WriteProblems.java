@@ -1,10 +1,13 @@
 package io.tempo.livestore;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.files.FileFailure;
+import io.tempo.core.tasks.Outcomes;
 
+import java.util.EnumMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentSkipListMap;
 
 /** Why spans cannot be stored at present, for the status pages. Thread-safe. */
 final class WriteProblems {
@@ -23,26 +26,33 @@ final class WriteProblems {
         }
     }
 
-    private final Map<Step, String> problems = new ConcurrentSkipListMap<>();
+    private final Map<Step, Outcomes> steps = new EnumMap<>(Step.class);
+
+    WriteProblems(MeterRegistry registry) {
+        for (Step step : Step.values()) {
+            String name = "live-store-" + step.name().toLowerCase(Locale.ROOT);
+            steps.put(step, Outcomes.addTask(name, registry));
+        }
+    }
 
     void failed(Step step, Throwable failure) {
         failed(step, FileFailure.describe(failure));
     }
 
     void failed(Step step, String reason) {
-        problems.put(step, step.consequence + ": " + reason);
+        steps.get(step).failed(step.consequence + ": " + reason);
     }
 
     void succeeded(Step step) {
-        problems.remove(step);
+        steps.get(step).succeeded();
     }
 
     Optional<String> of(Step step) {
-        return Optional.ofNullable(problems.get(step));
+        return steps.get(step).problem();
     }
 
-    /** That of the earliest step whose last attempt failed. */
-    Optional<String> first() {
-        return problems.values().stream().findFirst();
+    /** Ends the problems of a live-store that has stopped; a replica may start another. */
+    void clear() {
+        steps.values().forEach(Outcomes::succeeded);
     }
 }

@@ -2,6 +2,8 @@ package io.tempo.app.cluster;
 
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tag;
+import io.micrometer.core.instrument.Tags;
 
 import java.util.Collection;
 import java.util.Map;
@@ -37,9 +39,18 @@ final class MeterValues {
     }
 
     double sum(String name) {
+        return sum(name, Tags.empty());
+    }
+
+    /** Of the series that have these labels. */
+    double sum(String name, Tags labels) {
         double sum = 0;
         for (Meter meter : series(name)) {
-            sum += value(meter);
+            boolean matches = true;
+            for (Tag label : labels) {
+                matches &= label.getValue().equals(meter.getId().getTag(label.getKey()));
+            }
+            sum += matches ? value(meter) : 0;
         }
         return sum;
     }

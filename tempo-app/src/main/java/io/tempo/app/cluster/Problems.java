@@ -27,6 +27,9 @@ final class Problems {
     private static final long UNREADY_SECONDS = 30;
     private static final long STARTING_SECONDS = 30 * 60;
 
+    private static final List<Target> READ_PATH =
+            List.of(Target.ALL, Target.QUERY_FRONTEND, Target.QUERIER, Target.LIVE_STORE);
+
     private final ClusterView view;
     private final Outages outages;
     private final List<Problem> found = new ArrayList<>();
@@ -191,7 +194,9 @@ final class Problems {
                     isCutOff
                             || needs(one.target()).filter(this::isBlamed).isPresent()
                             || (bucket && one.target() == Target.BACKEND_WORKER);
-            case FAILING_TASK -> isOut || bucket;
+            case FAILING_TASK ->
+                    isOut || bucket || needs(one.target()).filter(this::isBlamed).isPresent();
+            case FAILING_QUERIES -> kafka || bucket || READ_PATH.stream().anyMatch(this::isBlamed);
             case REFUSED_SPANS, MEMORY -> isOut;
             case LAG -> isCutOff || isUnready(one) || kafka;
             case UNSTORED_SPANS -> isOut || kafka || bucket || isBlamed(Target.BLOCK_BUILDER);

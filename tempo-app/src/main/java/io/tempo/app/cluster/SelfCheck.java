@@ -4,6 +4,7 @@ import com.google.common.base.Ascii;
 
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
 import io.tempo.app.clusterpb.InstanceReport;
 import io.tempo.app.clusterpb.ServiceRate;
 import io.tempo.app.clusterpb.Symptom;
@@ -12,7 +13,6 @@ import io.tempo.app.terminal.Quantity;
 import io.tempo.core.config.Target;
 import io.tempo.core.server.Readiness;
 import io.tempo.distributor.ServiceTotals;
-import io.tempo.livestore.kafka.KafkaLiveStore;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -20,10 +20,10 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -41,16 +41,59 @@ public final class SelfCheck {
     private static final int TOP_SERVICES = 20;
     private static final int MAX_DETAIL_LENGTH = 400;
     private static final double FULL = 0.85;
-    private static final List<String> LOSSES =
+    private static final Duration LONG_OUTAGE = Duration.ofSeconds(30);
+
+    /** A counter of lost data, a description that takes its value, and the labels that count. */
+    private record Loss(Kind kind, String counter, String text, Tags labels) {
+        Loss(Kind kind, String counter, String text) {
+            this(kind, counter, text, Tags.empty());
+        }
+    }
+
+    private static final List<Loss> LOSSES =
             List.of(
-                    "tempo_block_builder_records_dropped_total",
+                    new Loss(
+                            Kind.LOST_SPANS,
+                            "tempo_block_builder_records_dropped_total",
+                            "%d Kafka records were deleted, lost or unreadable before they reached"
+                                + " a block"),
+                    new Loss(
+                            Kind.LOST_SPANS,
+                            "tempo_block_builder_recreated_partitions_total",
+                            "the topic was recreated, with %d partitions that had been read"
+                                + " before"),
+                    // The block-builder misses this loss if it is down. Records that a live-store
+                    // finds deleted may be in blocks.
+                    new Loss(
+                            Kind.LOST_SPANS,
+                            "tempo_live_store_records_dropped_total",
+                            "the brokers have lost %d records that they had acknowledged",
+                            Tags.of("reason", "truncated")),
+                    new Loss(
+                            Kind.LOST_SPANS,
                             "tempo_distributor_records_dropped_total",
-                    "tempo_live_store_wal_damages_total", "tempo_peers_log_lost_objects_total");
-    private static final List<String> UNCOUNTED =
-            List.of(
-                    "tempo_metrics_generator_processor_service_graphs_dropped_spans",
-                    "tempo_metrics_generator_spans_without_memory_total",
-                    "tempo_distributor_metrics_generator_pushes_failures_total");
+                            "%d Kafka records were deleted or lost before the Kafka receiver stored"
+                                + " them"),
+                    new Loss(
+                            Kind.LOST_SPANS,
+                            "tempo_live_store_wal_damages_total",
+                            "the write-ahead log is damaged in %d places"),
+                    new Loss(
+                            Kind.LOST_SPANS,
+                            "tempo_peers_log_lost_objects_total",
+                            "%d objects of a failed replica could not be recovered"),
+                    new Loss(
+                            Kind.INCOMPLETE_METRICS,
+                            "tempo_metrics_generator_processor_service_graphs_dropped_spans",
+                            "the service graph had no room for %d spans"),
+                    new Loss(
+                            Kind.INCOMPLETE_METRICS,
+                            "tempo_metrics_generator_spans_without_memory_total",
+                            "there was no memory for %d spans"),
+                    new Loss(
+                            Kind.INCOMPLETE_METRICS,
+                            "tempo_distributor_metrics_generator_pushes_failures_total",
+                            "the metrics-generator could not keep up with %d requests"));
 
     /**
      * What is read beside the metrics.
@@ -72,17 +115,19 @@ public final class SelfCheck {
             double refused,
             double discarded,
             double lagSeconds,
-            ServiceTotals services) {}
+            ServiceTotals services,
+            OutcomeCheck.Requests requests) {}
 
     private final Component component;
     private final MeterValues meters;
     private final Sources sources;
+    private final OutcomeCheck outcomes;
     private final Deque<Sample> window = new ArrayDeque<>();
     private final Map<Kind, Duration> onsets = new EnumMap<>(Kind.class);
-    private final Map<String, LastIncrease> losses = new TreeMap<>();
+    private final Map<Loss, LastIncrease> losses = new HashMap<>();
     private final LastIncrease bucketResponses = new LastIncrease();
     private final LastIncrease bucketFailures = new LastIncrease();
-    private Sample lastWithoutKafka;
+    private Sample lastInOutage;
     private Duration outageEnds = Duration.ZERO;
     private Duration lastWithoutLag = Duration.ZERO;
     private boolean wasStarting;
@@ -107,6 +152,7 @@ public final class SelfCheck {
         this.component = Component.of(target);
         this.meters = new MeterValues(metrics);
         this.sources = sources;
+        this.outcomes = new OutcomeCheck(metrics);
         window.add(
                 new Sample(
                         Duration.ZERO,
@@ -115,10 +161,9 @@ public final class SelfCheck {
                         0,
                         0,
                         0,
-                        ServiceTotals.NONE));
-        lastWithoutKafka = window.getFirst();
-        LOSSES.forEach(name -> losses.put(name, new LastIncrease()));
-        UNCOUNTED.forEach(name -> losses.put(name, new LastIncrease()));
+                        ServiceTotals.NONE,
+                        outcomes.requests()));
+        lastInOutage = window.getFirst();
     }
 
     /**
@@ -147,7 +192,10 @@ public final class SelfCheck {
         Map<Kind, String> found = new EnumMap<>(Kind.class);
         checkReadiness(report, found);
         checkBucket(uptime, report, found);
-        checkSpans(old, now, found);
+        Sample since = afterOutage(old, now, found);
+        checkSpans(since, now, found);
+        outcomes.check(since.requests, uptime, found);
+        checkLosses(uptime, found);
         checkLag(previous, now, found);
         checkSpace(found);
         checkCapacity(report, found);
@@ -179,7 +227,8 @@ public final class SelfCheck {
                         meters.sum("tempo_receiver_refused_spans"),
                         meters.sum("tempo_discarded_spans_total"),
                         meters.max("tempo_ingest_group_partition_lag_seconds"),
-                        sources.services.get());
+                        sources.services.get(),
+                        outcomes.requests());
         // Requests for the page cause further reports, which must not make the window grow.
         if (uptime.minus(window.getLast().uptime).compareTo(INTERVAL) >= 0) {
             window.add(now);
@@ -226,10 +275,7 @@ public final class SelfCheck {
             found.put(Kind.UNREADY, unready);
             // A long shutdown_delay is no problem.
             report.setStopped(readiness.isStopping());
-            report.setStarting(
-                    unready.startsWith(KafkaLiveStore.CATCHING_UP)
-                            || readiness.services().stream()
-                                    .anyMatch(part -> part.state() == Readiness.State.STARTING));
+            report.setStarting(readiness.isStarting());
         }
         if (wasStarting && !report.getStarting()) {
             // Others can connect only now, so the time of the start does not count.
@@ -239,14 +285,6 @@ public final class SelfCheck {
         readiness.note().ifPresent(report::setNote);
         if (meters.max("tempo_ingest_kafka_up") == 0) {
             found.put(Kind.KAFKA, "");
-        }
-        // Alerts fail with each partial result, affect no spans, and have their own status page.
-        List<String> failing =
-                readiness.failingWork().stream()
-                        .filter(work -> !work.startsWith("incident-alerts:"))
-                        .toList();
-        if (!failing.isEmpty()) {
-            found.put(Kind.FAILING_TASK, String.join("; ", failing));
         }
     }
 
@@ -272,17 +310,25 @@ public final class SelfCheck {
         }
     }
 
-    private void checkSpans(Sample oldest, Sample now, Map<Kind, String> found) {
-        if (found.containsKey(Kind.KAFKA)) {
-            // Requests that are under way still fail after Kafka is back.
+    /**
+     * The sample from which failures count. Those of an outage must not become a second problem
+     * when it ends.
+     */
+    private Sample afterOutage(Sample oldest, Sample now, Map<Kind, String> found) {
+        // A bucket that denies one kind of request is briefly without a success, too.
+        Duration withoutBucket = now.uptime.minus(onsets.getOrDefault(Kind.BUCKET, now.uptime));
+        if (found.containsKey(Kind.KAFKA) || withoutBucket.compareTo(LONG_OUTAGE) >= 0) {
+            // Requests that are under way still fail after its end.
             outageEnds = now.uptime.plus(INTERVAL.multipliedBy(3));
         }
         if (now.uptime.compareTo(outageEnds) < 0) {
-            lastWithoutKafka = now;
+            lastInOutage = now;
+            outcomes.reset();
         }
-        // The refusals of an outage must not become a second problem when it ends.
-        Sample old =
-                lastWithoutKafka.uptime.compareTo(oldest.uptime) > 0 ? lastWithoutKafka : oldest;
+        return lastInOutage.uptime.compareTo(oldest.uptime) > 0 ? lastInOutage : oldest;
+    }
+
+    private void checkSpans(Sample old, Sample now, Map<Kind, String> found) {
         double refused = now.refused - old.refused;
         if (now.discarded > old.discarded
                 || (refused > 0 && refused > 0.01 * (refused + now.work - old.work))) {
@@ -292,17 +338,17 @@ public final class SelfCheck {
                             ? now.services.lastRefusal()
                             : "tempo_discarded_spans_total has the tenant and the reason");
         }
-        losses.forEach(
-                (name, loss) -> {
-                    if (loss.age(meters.sum(name), now.uptime)
-                                    .orElse(LOSS_SHOWN)
-                                    .compareTo(LOSS_SHOWN)
-                            < 0) {
-                        found.put(
-                                LOSSES.contains(name) ? Kind.LOST_SPANS : Kind.INCOMPLETE_METRICS,
-                                name + " is " + Math.round(loss.value));
-                    }
-                });
+    }
+
+    private void checkLosses(Duration uptime, Map<Kind, String> found) {
+        for (Loss loss : LOSSES) {
+            double count = meters.sum(loss.counter, loss.labels);
+            Optional<Duration> age =
+                    losses.computeIfAbsent(loss, _ -> new LastIncrease()).age(count, uptime);
+            if (age.isPresent() && age.get().compareTo(LOSS_SHOWN) < 0) {
+                found.putIfAbsent(loss.kind, loss.text.formatted(Math.round(count)));
+            }
+        }
     }
 
     private void checkLag(Sample previous, Sample now, Map<Kind, String> found) {

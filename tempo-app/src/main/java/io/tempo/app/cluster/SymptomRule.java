@@ -25,7 +25,7 @@ record SymptomRule(Kind kind, long seconds, String cause, String effect, String 
                             "Lost spans were found by %s",
                             "Some acknowledged spans will never be in results.",
                             "See that instance's log. If Kafka deleted them, raise the topic's"
-                                    + " retention."),
+                                    + " retention; if brokers lost them, use 3 replicas."),
                     new SymptomRule(
                             Kind.PENDING_DELETION,
                             0,
@@ -36,15 +36,21 @@ record SymptomRule(Kind kind, long seconds, String cause, String effect, String 
                     new SymptomRule(
                             Kind.FAILING_TASK,
                             0,
-                            "Background work fails on %s",
-                            "New spans may not be stored or found if this lasts.",
-                            "See that instance's log; the work is retried."),
+                            "Background work keeps failing on %s",
+                            "That work is not done until the cause is fixed.",
+                            "See that instance's log and /status/services."),
                     new SymptomRule(
                             Kind.REFUSED_SPANS,
                             15,
                             "Spans were refused or discarded in the last minute by %s",
                             "Traces are incomplete, unless their senders can retry.",
                             "Raise the limit, or correct the sender."),
+                    new SymptomRule(
+                            Kind.FAILING_QUERIES,
+                            0,
+                            "Queries failed or were partial in the last minute on %s",
+                            "Users get errors, or results that lack spans.",
+                            "Check what the reason names. That instance's log has the details."),
                     new SymptomRule(
                             Kind.INCOMPLETE_METRICS,
                             0,

@@ -48,7 +48,6 @@ final class AlertsPart {
                         shell.clock(),
                         shell.metrics());
         shell.page(new StatusPage("/status/alerts", "Alerts", alerts::status));
-        shell.showProblem(NAME, alerts::problem);
         shell.intake(NAME, alerts).start(Duration.ofMillis(Long.getLong(INTERVAL_MILLIS, 60_000)));
     }
 

@@ -69,7 +69,6 @@ final class BackendParts {
                         isPeer(shell.config()) ? name() + LeaseWatch.MEMBER_SUFFIX : name(),
                         poller::pollForNewBlocks);
         scheduler.register(shell.http());
-        shell.showProblem("backend-scheduler", scheduler::problem);
         new RedactionApi(scheduler.redactions())
                 .register(shell.http(), shell.config().httpApiPrefix());
         shell.grpc(new RedactionService(scheduler.redactions(), blocks)::register);

@@ -49,7 +49,6 @@ final class DiskWatch {
                             }
                         });
         shell.serving("disk", task).start(Duration.ofMinutes(1));
-        shell.showProblem("disk", task::problem);
         task.wake();
     }
 

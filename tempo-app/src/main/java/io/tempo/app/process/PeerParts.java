@@ -118,7 +118,6 @@ final class PeerParts implements RecentParts {
                 "live-store",
                 this::leave,
                 () -> store.liveStore().flatMap(LiveStore::unreadyReason));
-        shell.showProblem("live-store", () -> store.liveStore().flatMap(LiveStore::problem));
         ownSpans = GeneratorPart.tap(shell, store, directory.suffix());
         shell.<AutoCloseable>intake("peers", peer::stopAccepting, peer::unreadyReason);
         shell.grpc(

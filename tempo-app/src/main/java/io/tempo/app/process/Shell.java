@@ -251,11 +251,6 @@ final class Shell implements AutoCloseable {
         return part;
     }
 
-    /** As {@link Readiness#showProblem}. */
-    void showProblem(String name, Supplier<Optional<String>> problem) {
-        readiness.showProblem(name, problem);
-    }
-
     /** As {@link Readiness#showNote}. */
     void showNote(Supplier<Optional<String>> note) {
         readiness.showNote(note);

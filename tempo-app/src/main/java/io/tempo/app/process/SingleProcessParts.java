@@ -45,7 +45,6 @@ final class SingleProcessParts implements RecentParts {
                 metrics);
         shell.<AutoCloseable>intake(
                 "live-store", () -> stop(shell, settings.walPath()), liveStore::unreadyReason);
-        shell.showProblem("live-store", liveStore::problem);
         sink = GeneratorPart.tap(shell, liveStore, "");
         shell.onStart("recovering the live-store's folder", () -> liveStore.start(requests));
     }

@@ -28,6 +28,7 @@ import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.server.BuildInfo;
 import io.tempo.core.server.Readiness;
 import io.tempo.core.storage.blocks.BlockList;
+import io.tempo.core.tasks.Outcomes;
 import io.tempo.core.tasks.PeriodicTask;
 import io.tempo.distributor.ServiceTotals;
 import io.tempo.livestore.kafka.KafkaLiveStore;
@@ -52,12 +53,14 @@ final class StatusPart {
     private static final Logger LOG = LoggerFactory.getLogger(StatusPart.class);
 
     private final Shell shell;
+    private final Readiness readiness;
     private final long beganNanos = System.nanoTime();
     private final SelfCheck check;
     private final ReceivedReports received;
     private final PeriodicTask task;
     private volatile Supplier<ServiceTotals> services = () -> ServiceTotals.NONE;
     private Optional<KafkaLiveStore> liveStore = Optional.empty();
+    private Runnable topicCheck = () -> {};
     private String name;
     private UnreportedInstances unreported = _ -> List.of();
     private Optional<ReportService> service = Optional.empty();
@@ -67,6 +70,7 @@ final class StatusPart {
 
     StatusPart(Shell shell, Readiness readiness) {
         this.shell = shell;
+        this.readiness = readiness;
         Config config = shell.config();
         OperatingSystemMXBean system =
                 (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
@@ -105,6 +109,13 @@ final class StatusPart {
     /** Takes the lag from the store itself, since its gauge is updated late while Kafka hangs. */
     void measureLag(KafkaLiveStore store) {
         liveStore = Optional.of(store);
+        readiness.startsWhile(store::isCatchingUp);
+    }
+
+    /** Reports a setting of the topic that loses spans, as failing work. */
+    void checkTopic(Supplier<Optional<String>> problem) {
+        Outcomes outcomes = Outcomes.addTask("span-log", shell.metrics());
+        topicCheck = () -> outcomes.ended(problem.get());
     }
 
     /** Accepts the reports of other processes. */
@@ -175,6 +186,7 @@ final class StatusPart {
     }
 
     private void publish() {
+        topicCheck.run();
         InstanceReport report = report().build();
         received.add(report, seconds());
         received.expire(seconds());

@@ -94,7 +94,6 @@ final class StoredBlocks {
         Supplier<Long> bytes = Suppliers.memoizeWithExpiration(blocks::memoryBytes, Duration.ofSeconds(10));
         shell.memory().pool().count("block_list", bytes::get);
         shell.onStart("reading the list of blocks", poller::start);
-        shell.showProblem("blocklist-poller", poller::problem);
         PeriodicTask ownFolders =
                 new PeriodicTask(
                         "own-folders",

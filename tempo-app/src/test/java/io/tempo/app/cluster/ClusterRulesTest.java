@@ -10,8 +10,8 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.app.clusterpb.InstanceReport;
 import io.tempo.core.config.Target;
 import io.tempo.core.server.Readiness;
+import io.tempo.core.tasks.Outcomes;
 import io.tempo.distributor.ServiceTotals;
-import io.tempo.livestore.kafka.KafkaLiveStore;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -234,7 +234,8 @@ class ClusterRulesTest {
     @ValueSource(booleans = {false, true})
     void aLiveStoreThatCatchesUpIsNoProblem(boolean isReady) {
         Node store = start(Target.LIVE_STORE, "live-store");
-        store.unready = isReady ? null : KafkaLiveStore.CATCHING_UP + "unread records";
+        store.unready = isReady ? null : "unread records";
+        store.readiness.startsWhile(() -> true);
         for (int lag = 1200; lag >= 0; lag -= 20) {
             store.set(LAG, lag);
             staysHealthy(5);
@@ -244,7 +245,8 @@ class ClusterRulesTest {
     @Test
     void aLiveStoreThatFailsToCatchUpLags() {
         Node store = start(Target.LIVE_STORE, "live-store");
-        store.unready = KafkaLiveStore.CATCHING_UP + "unread records";
+        store.unready = "unread records";
+        store.readiness.startsWhile(() -> true);
         store.set(LAG, 600);
         pass(65, () -> store.add(LAG, 5));
         assertThat(problems("kind")).containsExactly("lag");
@@ -303,11 +305,123 @@ class ClusterRulesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"blocklist-poller, degraded", "incident-alerts, healthy"})
-    void onlyWorkOnStoredDataIsAFailingTask(String service, String expected) {
-        nodes.get("query-frontend").readiness.showProblem(service, () -> Optional.of("failed"));
+    @CsvSource({
+        "overrides-reload, degraded",
+        "incident-alerts, healthy",
+        "incident-search, healthy"
+    })
+    void anyWorkButAlertsIsAProblemAtItsSecondFailure(String name, String expected) {
+        Outcomes task = Outcomes.addTask(name, nodes.get("query-frontend").metrics);
+        task.failed("the first");
+        staysHealthy(60);
+        task.failed("the second");
         pass(5);
         assertThat(verdict()).isEqualTo(expected);
+        task.succeeded();
+        pass(5);
+        staysHealthy(5);
+    }
+
+    @Test
+    void failuresThatTheNextAttemptHealsAreNoProblem() {
+        Outcomes task = Outcomes.addTask("poller", nodes.get("querier").metrics);
+        for (int i = 0; i < 3; i++) {
+            task.failed("a timeout");
+            staysHealthy(300);
+            task.succeeded();
+        }
+    }
+
+    @Test
+    void workThatFailedInABucketOutageIsNoProblemAfterIt() {
+        Node scheduler = nodes.get("backend-scheduler");
+        Outcomes task = Outcomes.addTask("block-maintenance", scheduler.metrics);
+        pass(
+                180,
+                () -> {
+                    scheduler.add(BUCKET_FAILURES, 1);
+                    task.failed("a timeout");
+                });
+        assertThat(problems("kind")).containsExactly("bucket");
+        pass(5, () -> scheduler.bucketResponds(200));
+        staysHealthy(120);
+    }
+
+    @Test
+    void workThatTheBucketDeniesIsAProblemWithItsResponse() {
+        Node scheduler = nodes.get("backend-scheduler");
+        Outcomes task = Outcomes.addTask("compaction", scheduler.metrics);
+        for (int i = 0; i < 2; i++) {
+            task.failed("DELETE got 403");
+            pass(5, () -> scheduler.bucketResponds(403));
+            pass(55, () -> scheduler.bucketResponds(200));
+        }
+        assertThat(problems("cause"))
+                .containsExactly(
+                        "Background work keeps failing on backend-scheduler: DELETE got 403.");
+    }
+
+    private static void count(Outcomes work, int failed, int succeeded) {
+        for (int i = 0; i < failed + succeeded; i++) {
+            work.ended(i < failed ? Optional.of("a reason") : Optional.empty());
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"queries, 5, failing_queries", "pushes, 50, refused_spans"})
+    void aLastingShareOfFailedRequestsIsAProblem(String name, int percent, String kind) {
+        Outcomes work =
+                name.equals("queries")
+                        ? Outcomes.ofQueries(nodes.get("query-frontend").metrics)
+                        : Outcomes.ofPushes(nodes.get("distributor").metrics);
+        pass(300, () -> count(work, percent, 100 - percent));
+        assertThat(verdict()).isEqualTo("healthy");
+        pass(60, () -> count(work, percent + 1, 99 - percent));
+        assertThat(problems("kind")).containsExactly(kind);
+        assertThat(problems("cause").getFirst())
+                .endsWith(" of 1200 " + name + "; the last reason: a reason.");
+        pass(65, () -> count(work, 0, 1));
+        staysHealthy(5);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"truncated, degraded", "deleted, healthy"})
+    void aLiveStoreReportsOnlyRecordsThatTheBrokersHaveLost(String reason, String expected) {
+        nodes.get("live-store")
+                .metrics
+                .counter("tempo_live_store_records_dropped_total", "reason", reason)
+                .increment();
+        pass(5);
+        assertThat(verdict()).isEqualTo(expected);
+    }
+
+    @Test
+    void partialResultsDuringARestartAreNoProblem() {
+        Outcomes queries = Outcomes.ofQueries(nodes.get("query-frontend").metrics);
+        for (int i = 0; i < 8; i++) {
+            count(queries, 10, 0);
+            staysHealthy(5);
+        }
+        staysHealthy(600);
+        count(queries, 1, 0);
+        staysHealthy(120);
+    }
+
+    @Test
+    void rareQueriesThatAllFailAreAProblem() {
+        Outcomes queries = Outcomes.ofQueries(nodes.get("query-frontend").metrics);
+        count(queries, 1, 0);
+        staysHealthy(120);
+        count(queries, 1, 0);
+        pass(5);
+        assertThat(problems("kind")).containsExactly("failing_queries");
+    }
+
+    @Test
+    void failedQueriesAreBlamedOnAMissingLiveStore() {
+        stop("live-store");
+        pass(120, () -> count(Outcomes.ofQueries(nodes.get("query-frontend").metrics), 1, 0));
+        assertThat(problems("kind")).containsExactly("missing");
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.tempo.backend.redaction;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.search.Caveats;
@@ -90,9 +92,13 @@ public record Redaction(
 
     /** Partial while it waits for a block that may need a repair. */
     Caveats caveats() {
-        // A count does not wait for such blocks, but ends with a warning.
-        boolean isBlocked = !dryRun && waitingFor != null && waitingFor.startsWith(BLOCKED);
-        return isBlocked ? Caveats.partial(waitingFor) : Caveats.NONE;
+        return isBlocked() ? Caveats.partial(waitingFor) : Caveats.NONE;
+    }
+
+    /** Whether a block that cannot be read stops it. A count ends with a warning instead. */
+    @JsonIgnore
+    public boolean isBlocked() {
+        return !dryRun && waitingFor != null && waitingFor.startsWith(BLOCKED);
     }
 
     /** With a selector, or without one for null. */

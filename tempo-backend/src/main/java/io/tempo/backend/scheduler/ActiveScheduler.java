@@ -22,6 +22,7 @@ import io.tempo.backend.scheduler.state.FinishedJobs;
 import io.tempo.backend.scheduler.state.JobLock;
 import io.tempo.backend.scheduler.state.RunningJob;
 import io.tempo.backend.scheduler.state.SchedulerContext;
+import io.tempo.backend.scheduler.state.SchedulerState;
 import io.tempo.backend.scheduler.state.SchedulerStateStore;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.files.FileFailure;
@@ -477,20 +478,25 @@ final class ActiveScheduler {
         return redaction.dryRun() ? listed.withFound(found) : listed;
     }
 
-    private void finish(Commit commit) {
+    /** False if it has failed. */
+    private boolean finish(Commit commit) {
         try {
             if (committer.finish(commit)) {
                 ended(commit.job(), true, outcome(commit.block()));
                 stateStore.flushIfCheap();
                 merges.changed(); // the new block was busy until now
             }
+            return true;
         } catch (IOException e) {
-            LOG.warn(
-                    "committing a block of tenant {} that replaces {} others failed, will retry:"
-                            + " {}",
-                    commit.job().tenant(),
-                    commit.job().inputs().size(),
-                    FileFailure.describe(e));
+            String failure =
+                    "committing a block of tenant %s that replaces %d others failed, will retry: %s"
+                            .formatted(
+                                    commit.job().tenant(),
+                                    commit.job().inputs().size(),
+                                    FileFailure.describe(e));
+            LOG.warn("{}", failure);
+            context.metrics().compaction.failed(failure);
+            return false;
         }
     }
 
@@ -557,8 +563,14 @@ final class ActiveScheduler {
             spareBlocksBefore(context.clocks().now());
         }
         giveUpLostJobs();
-        stateStore.state().commits().forEach(this::finish);
+        boolean committed = true;
+        for (Commit commit : stateStore.state().commits()) {
+            committed &= finish(commit);
+        }
         Instant now = context.clocks().now();
+        if (committed) {
+            context.metrics().compaction.ended(repeatedFailure(now));
+        }
         if (stateStore.state().failures().stream().anyMatch(f -> f.isForgotten(now))) {
             stateStore.change(state -> state.withoutFailures(f -> f.isForgotten(now)));
         }
@@ -566,6 +578,20 @@ final class ActiveScheduler {
         for (TenantId tenant : context.blocks().tenants()) {
             context.metrics().unmerged(tenant, merges.unmergedAge(tenant));
         }
+    }
+
+    /** Describes a live block whose job has failed again, and has not succeeded since. */
+    private Optional<String> repeatedFailure(Instant now) {
+        SchedulerState state = stateStore.state();
+        return state.failures().stream()
+                .filter(f -> f.failures() > 1)
+                .filter(f -> f.setsAside(now) || state.busy().contains(f.block()))
+                .filter(f -> context.blocks().blocks(f.tenant()).isLive(f.block()))
+                .map(
+                        f ->
+                                "%d jobs on block %s of tenant %s have failed, will retry: %s"
+                                        .formatted(f.failures(), f.block(), f.tenant(), f.reason()))
+                .findFirst();
     }
 
     /** Exempts the blocks that end before a time from the default retention. */
@@ -582,6 +608,13 @@ final class ActiveScheduler {
             stateStore.flush(); // they wait for the blocks of finished commits
         }
         redactions.maintain();
+        context.metrics()
+                .redaction
+                .ended(
+                        stateStore.state().openRedactions().stream()
+                                .filter(Redaction::isBlocked)
+                                .map(r -> "redaction " + r.id() + " is " + r.waitingFor())
+                                .findFirst());
     }
 
     /** Shows in the open redactions why they are paused. */

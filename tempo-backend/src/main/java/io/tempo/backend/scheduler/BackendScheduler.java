@@ -175,11 +175,6 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
                 .map(reason -> "the backend-scheduler cannot use its lease: " + reason);
     }
 
-    /** Why the lease or the last maintenance of blocks failed; empty if neither did. */
-    public Optional<String> problem() {
-        return leaseProblem().or(maintainer::problem);
-    }
-
     private void acquireOrRenew() throws IOException {
         ActiveScheduler now = active;
         try {

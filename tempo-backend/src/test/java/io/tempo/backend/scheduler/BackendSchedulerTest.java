@@ -10,9 +10,11 @@ import com.linecorp.armeria.server.Server;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
+import io.tempo.backend.job.TraceSelector;
 import io.tempo.backend.scheduler.state.CompactionPolicy;
 import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.blocks.BlockStore;
 
 import org.junit.jupiter.api.Test;
@@ -180,6 +182,38 @@ class BackendSchedulerTest {
                                 .value())
                 .isEqualTo(1);
         assertThat(world.live()).hasSize(2).contains(damaged);
+        assertThat(process.failures()).as("after one failure").isEmpty();
+
+        world.block(4);
+        world.pass(Duration.ofMinutes(10));
+        process.poller.poll();
+        process.turn();
+        assertThat(process.work()).get().isInstanceOf(BlockJobResult.Damaged.class);
+        process.turn();
+        assertThat(process.failures())
+                .singleElement()
+                .asString()
+                .contains("2 jobs on block " + damaged.blockId());
+    }
+
+    @Test
+    void aRedactionThatADamagedBlockStopsIsFailingWork() throws IOException {
+        BlockMeta block = world.block(1);
+        world.objects.put(
+                BlockStore.key(Simulation.TENANT, block.blockId(), BlockStore.DATA),
+                new byte[(int) block.size()]);
+        TraceSelector trace = new TraceSelector(List.of(new TraceId(0, 1)), null, null, null);
+        process.turn();
+        process.scheduler.redactions().submit(Simulation.TENANT, trace, false, "test");
+
+        for (int step = 0; step < 4; step++) {
+            world.pass(Duration.ofSeconds(30));
+            process.turn();
+            process.workAll();
+        }
+
+        assertThat(process.failures())
+                .anyMatch(text -> text.matches("redaction .* is blocked: .*"));
     }
 
     @Test

@@ -33,6 +33,7 @@ import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockListPoller;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.tasks.Outcomes;
 import io.tempo.core.testing.FaultyObjectStore;
 import io.tempo.core.testing.MemoryObjectStore;
 import io.tempo.core.testing.MutableClock;
@@ -154,6 +155,13 @@ final class Simulation {
             scheduler.keepLease();
             scheduler.maintain();
             scheduler.redact();
+        }
+
+        /** The reasons of failing work, as the cluster status gets them. */
+        List<String> failures() {
+            return Outcomes.failingTasks(metrics).stream()
+                    .map(task -> task.counts().reason())
+                    .toList();
         }
 
         /** Does one job; empty if there is none. */

@@ -75,6 +75,37 @@ class UndeletableBlocksTest {
     }
 
     @Test
+    void aFailedDeletionIsShownAndRetriedInEachPass() throws IOException {
+        BlockMeta block = world.block(1);
+        fail("delete", key(block, BlockStore.DATA));
+        pass(14);
+        world.pass(Duration.ofMinutes(1));
+        server.turn();
+        assertThat(server.failures()).singleElement().asString().contains("retention", "denied");
+
+        world.objects.heal();
+        world.pass(Duration.ofMinutes(1));
+        server.turn();
+        assertThat(server.failures()).isEmpty();
+        assertThat(stored(block)).isEmpty();
+    }
+
+    @Test
+    void aCommitThatFailsIsShownUntilItSucceeds() throws IOException {
+        BlockMeta input = world.block(1);
+        world.block(2);
+        fail("rename", key(input, "meta"));
+        pass(1);
+        server.workAll();
+        server.turn();
+        assertThat(server.failures()).singleElement().asString().contains("committing", "denied");
+
+        world.objects.heal();
+        server.turn();
+        assertThat(server.failures()).isEmpty();
+    }
+
+    @Test
     void anUnreadableExpiryMarkerKeepsOnlyItsBlock() throws IOException {
         BlockMeta first = world.block(1);
         pass(5);

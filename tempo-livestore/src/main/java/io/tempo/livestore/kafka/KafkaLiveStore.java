@@ -69,9 +69,6 @@ import java.util.function.Predicate;
  */
 public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
 
-    /** Begins the {@link #unreadyReason} of a live-store that has not caught up since its start. */
-    public static final String CATCHING_UP = "the live-store is not ready: ";
-
     private static final Logger LOG = LoggerFactory.getLogger(KafkaLiveStore.class);
 
     private static final Duration END = Duration.ofSeconds(20);
@@ -232,9 +229,13 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
     public Optional<String> unreadyReason() {
         return thread.problem()
                 .or(watch::forbidden)
-                .or(() -> catchUp.missing().map(m -> CATCHING_UP + m));
+                .or(() -> catchUp.missing().map(m -> "the live-store is not ready: " + m));
     }
 
+    /** Whether it is unready only because it has not read its partitions yet. */
+    public boolean isCatchingUp() {
+        return thread.problem().or(watch::forbidden).isEmpty() && catchUp.missing().isPresent();
+    }
     /** What it reads and holds. */
     public LiveStoreStatus status() {
         long now = clock.millis();

@@ -38,6 +38,21 @@ class KafkaReceiverStartTest {
     }
 
     @Test
+    void silentBrokersAreAFailureAndAnIdleTopicIsNot() throws Exception {
+        kit.create(TOPIC, 1);
+        SteppedKafkaReceiver receiver = run(KEYS);
+        assertThat(kit.failures()).isEmpty();
+
+        kit.kafka.kill();
+        kit.run(A_WHILE.multipliedBy(2), receiver);
+        assertThat(kit.failures()).singleElement().asString().contains("no response", TOPIC);
+
+        kit.kafka.start();
+        kit.run(A_WHILE.multipliedBy(2), receiver);
+        assertThat(kit.failures()).isEmpty();
+    }
+
+    @Test
     void aPausedPartitionThatRetentionOvertakesResumesAtItsOldestRecord() throws Exception {
         kit.create(TOPIC, 1);
         SteppedKafkaReceiver receiver = run(KEYS + ", tenant: bank, tenant_from_header: false");

@@ -8,6 +8,7 @@ import io.tempo.core.ingest.PushResult;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
+import io.tempo.core.tasks.Outcomes;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 import io.tempo.distributor.format.FlatSpan;
 
@@ -150,6 +151,13 @@ final class ReceiverKit {
                 .partitionsToOffsetAndMetadata()
                 .get()
                 .get(new TopicPartition(topic, partition));
+    }
+
+    /** The reasons of failing work, as the cluster status gets them. */
+    List<String> failures() {
+        return Outcomes.failingTasks(registry).stream()
+                .map(task -> task.counts().reason())
+                .toList();
     }
 
     double count(String counter) {

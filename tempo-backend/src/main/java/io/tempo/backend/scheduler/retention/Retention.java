@@ -56,6 +56,12 @@ public final class Retention {
     /** Tenants that have or had blocks, and therefore metrics. */
     private final Set<TenantId> measured = new HashSet<>();
 
+    /** Tenants whose deletion has failed. The next pass retries it, not only the next interval. */
+    private final Set<TenantId> undeleted = new HashSet<>();
+
+    /** The last failure of the current pass. */
+    private Optional<String> failure = Optional.empty();
+
     private boolean deletionIsDue = true;
     private long deletedAt;
 
@@ -84,6 +90,7 @@ public final class Retention {
      */
     public void run() throws IOException {
         long began = context.clocks().nanos();
+        failure = Optional.empty();
         deletionIsDue |= holds.countDown();
         deletionIsDue |=
                 context.clocks().hasPassed(context.settings().retentionInterval(), deletedAt);
@@ -110,22 +117,29 @@ public final class Retention {
                 continue;
             }
             stateStore.check();
+            if (deletes) {
+                undeleted.add(tenant.id());
+            }
             try {
-                apply(tenant, plan, deletes);
+                apply(tenant, plan, steady && undeleted.contains(tenant.id()));
+                undeleted.remove(tenant.id());
             } catch (IOException e) {
-                context.metrics().retentionErrors.increment();
-                LOG.warn(
-                        "retention of tenant {} failed, will retry: {}",
-                        tenant.id(),
-                        FileFailure.describe(e));
+                failed("retention of tenant " + tenant.id() + " failed", e);
             }
         }
+        context.metrics().retentionPasses.ended(failure);
         if (deletes) {
             deletionIsDue = false;
             deletedAt = context.clocks().nanos();
             context.metrics().retained(deletedAt - began);
             new DeletedBlocks(context.store().objects()).prune(now);
         }
+    }
+
+    private void failed(String what, IOException cause) {
+        failure = Optional.of(what + ", will retry: " + FileFailure.describe(cause));
+        context.metrics().retentionErrors.increment();
+        LOG.warn("{}", failure.get());
     }
 
     /** The tenants of the store; adds those whose sizes cannot be read to {@code unreadable}. */
@@ -147,12 +161,10 @@ public final class Retention {
                 }
             } catch (IOException e) {
                 unreadable.add(tenant);
-                context.metrics().retentionErrors.increment();
-                LOG.warn(
-                        "cannot read the block sizes of tenant {}, so its retention is skipped;"
-                                + " will retry: {}",
-                        tenant,
-                        FileFailure.describe(e));
+                failed(
+                        "cannot read the block sizes of tenant %s, so its retention is skipped"
+                                .formatted(tenant),
+                        e);
             }
             tenants.add(
                     new RetentionPlan.Tenant(tenant, policy, blocks.live(), restorable, failed));
@@ -165,11 +177,7 @@ public final class Retention {
         try {
             expired.adoptStranded(tenant);
         } catch (IOException e) {
-            context.metrics().retentionErrors.increment();
-            LOG.warn(
-                    "restoring blocks of tenant {} failed, will retry: {}",
-                    tenant,
-                    FileFailure.describe(e));
+            failed("restoring blocks of tenant " + tenant + " failed", e);
         }
     }
 

@@ -8,6 +8,7 @@ import io.tempo.backend.job.JobKind;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.metrics.Histograms;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.tasks.Outcomes;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -34,6 +35,11 @@ public final class SchedulerMetrics {
     public final Counter restored;
     public final Counter deleted;
 
+    // For the cluster status.
+    public final Outcomes compaction;
+    public final Outcomes retentionPasses;
+    public final Outcomes redaction;
+
     public SchedulerMetrics(MeterRegistry registry) {
         this.registry = registry;
         this.retention =
@@ -44,6 +50,9 @@ public final class SchedulerMetrics {
         this.markedForDeletion = registry.counter("tempodb_retention_marked_for_deletion_total");
         this.restored = registry.counter("tempodb_retention_restored_total");
         this.deleted = registry.counter("tempodb_retention_deleted_total");
+        this.compaction = Outcomes.addTask("compaction", registry);
+        this.retentionPasses = Outcomes.addTask("retention", registry);
+        this.redaction = Outcomes.addTask("redaction", registry);
     }
 
     public MeterRegistry registry() {
@@ -170,9 +179,10 @@ public final class SchedulerMetrics {
         }
     }
 
-    /** Resets the gauges after the lease was lost. */
+    /** Resets the gauges and ends the failures after the lease was lost. */
     public void idle() {
         gauges.values().forEach(value -> value.set(0));
+        List.of(compaction, retentionPasses, redaction).forEach(Outcomes::succeeded);
     }
 
     private static <T> int count(List<T> list, Predicate<T> counted) {

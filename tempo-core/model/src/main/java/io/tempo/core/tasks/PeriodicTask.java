@@ -19,7 +19,8 @@ import java.util.function.Supplier;
  *
  * <p>No failure ends the task, not even an {@link Error}. Each is counted in {@code
  * tempo_periodic_task_failures_total{task}}, and logged unless the previous run failed for the same
- * reason: an {@link IOException} as a warning, anything else as an error with its stack trace.
+ * reason: an {@link IOException} as a warning, anything else as an error with its stack trace. Once
+ * the task is started, failures are also among the process's {@link Outcomes}.
  */
 public final class PeriodicTask implements AutoCloseable {
 
@@ -30,6 +31,7 @@ public final class PeriodicTask implements AutoCloseable {
     private final String failureMessage;
     private final Work work;
     private final Counter failures;
+    private final Outcomes outcomes;
     private final Semaphore wakeUps = new Semaphore(0);
     private final Object running = new Object();
 
@@ -56,6 +58,7 @@ public final class PeriodicTask implements AutoCloseable {
         this.failureMessage = failureMessage;
         this.work = work;
         this.failures = metrics.counter("tempo_periodic_task_failures_total", "task", name);
+        this.outcomes = Outcomes.addTask(name, metrics);
     }
 
     /** Starts the thread. It waits for the interval before each run, also before the first. */
@@ -104,6 +107,7 @@ public final class PeriodicTask implements AutoCloseable {
                 }
                 return false;
             }
+            outcomes.succeeded();
             if (problem != null) {
                 problem = null;
                 LOG.info("the periodic task {} has recovered", name);
@@ -116,6 +120,9 @@ public final class PeriodicTask implements AutoCloseable {
         failures.increment();
         boolean expected = failure instanceof IOException && failure.getMessage() != null;
         String reason = expected ? FileFailure.describe(failure) : failure.toString();
+        if (thread != null) { // work on demand may never be tried again
+            outcomes.failed(failureMessage + ": " + reason);
+        }
         if (reason.equals(problem)) {
             return;
         }
@@ -150,6 +157,7 @@ public final class PeriodicTask implements AutoCloseable {
 
     private void stop(boolean interrupt) {
         closed = true;
+        outcomes.succeeded();
         Thread started = thread;
         if (started == null || started.equals(Thread.currentThread())) {
             return;

@@ -13,9 +13,13 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tempo.core.metrics.MetricsPage;
+import io.tempo.core.tasks.Outcomes;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -189,9 +193,21 @@ public final class AdminRoutes {
 
     private String services() {
         TextTable table = new TextTable("SERVICE NAME", "STATUS", "FAILURE CASE");
-        readiness.services().stream()
-                .sorted((a, b) -> a.name().compareTo(b.name()))
-                .forEach(s -> table.row(s.name(), s.state(), readiness.problem(s)));
+        Map<String, Readiness.State> states = new TreeMap<>();
+        Map<String, String> failures = new HashMap<>();
+        for (Outcomes task : Outcomes.failingTasks(metrics)) {
+            states.put(task.name(), Readiness.State.RUNNING);
+            failures.put(task.name(), task.counts().reason());
+        }
+        for (Readiness.Service service : readiness.services()) {
+            states.put(service.name(), service.state());
+            if (!service.failure().isEmpty()) {
+                failures.put(service.name(), service.failure());
+            }
+        }
+        states.forEach(
+                (name, state) ->
+                        table.row(name, state, failures.getOrDefault(name, "").replaceAll("\\s+", " ")));
         return table.toString();
     }
 

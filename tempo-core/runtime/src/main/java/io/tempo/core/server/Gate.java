@@ -22,6 +22,7 @@ import io.tempo.core.auth.AuthenticationException;
 import io.tempo.core.auth.Authenticator;
 import io.tempo.core.auth.Identity;
 import io.tempo.core.auth.InternalToken;
+import io.tempo.core.tasks.Outcomes;
 import io.tempo.core.tasks.RateLimitedLogger;
 
 import org.slf4j.Logger;
@@ -70,6 +71,7 @@ public final class Gate implements DecoratingHttpServiceFunction {
     private final Rules rules;
     private final RequestOrigins origins;
     private final MeterRegistry metrics;
+    private final Outcomes pushes;
     private final List<Server> servers = new CopyOnWriteArrayList<>();
     private volatile boolean draining;
 
@@ -81,6 +83,7 @@ public final class Gate implements DecoratingHttpServiceFunction {
         this.rules = rules;
         this.origins = new RequestOrigins(rules.allowedHosts());
         this.metrics = metrics;
+        this.pushes = Outcomes.ofPushes(metrics);
     }
 
     /** A gate that asks for no credentials. */
@@ -174,6 +177,7 @@ public final class Gate implements DecoratingHttpServiceFunction {
         try {
             checkOrigin(access, ctx, headers);
         } catch (RequestException e) {
+            countPush(access, request, e);
             return refuse(request, "origin", e);
         }
         if (access == Access.INTERNAL && !isInternal(headers)) {
@@ -300,6 +304,7 @@ public final class Gate implements DecoratingHttpServiceFunction {
             // Collectors and proxies do not always show the answer to anyone.
             warnings.warn(requester.caller(), "refused a request: {}", e.getMessage());
             countSender(access, e);
+            countPush(access, request, e);
             return refuse(request, "permission", e);
         }
         requester.attachTo(ctx);
@@ -324,7 +329,15 @@ public final class Gate implements DecoratingHttpServiceFunction {
                     refusal.getMessage());
         }
         countSender(access, refusal);
+        countPush(access, request, refusal);
         return refuse(request, "token", refusal);
+    }
+
+    /** Health checks and scanners use other methods. */
+    private void countPush(Access access, HttpRequest request, RequestException refusal) {
+        if (access == Access.WRITE && request.method() == HttpMethod.POST) {
+            pushes.failed(refusal.getMessage());
+        }
     }
 
     private void countSender(Access access, RequestException refusal) {

@@ -1,12 +1,11 @@
 package io.tempo.core.server;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -14,7 +13,7 @@ import java.util.stream.Collectors;
 public final class Readiness {
 
     private final List<Service> services = new CopyOnWriteArrayList<>();
-    private final Map<String, Supplier<Optional<String>>> problems = new ConcurrentHashMap<>();
+    private volatile BooleanSupplier catchingUp = () -> false;
     private volatile Supplier<Optional<String>> note = Optional::empty;
     private volatile boolean stopping;
     private volatile String activity = "";
@@ -99,23 +98,15 @@ public final class Readiness {
         stopping = true;
     }
 
-    /** Shows failing work of a service, which is no reason against readiness. */
-    public void showProblem(String service, Supplier<Optional<String>> problem) {
-        problems.put(service, problem);
+    /** Counts the time in which a running service reads its backlog as part of the start. */
+    public void startsWhile(BooleanSupplier isCatchingUp) {
+        catchingUp = isCatchingUp;
     }
 
-    /** What has made a service fail, or what of its work fails now, in one line; "" if nothing. */
-    String problem(Service service) {
-        Optional<String> current = problems.getOrDefault(service.name, Optional::empty).get();
-        return (service.failure().isEmpty() ? current.orElse("") : service.failure())
-                .replaceAll("\\s+", " ");
-    }
-
-    /** What {@link #showProblem} shows now, each with the name of its service. */
-    public List<String> failingWork() {
-        List<String> all = new ArrayList<>();
-        problems.forEach((service, problem) -> problem.get().ifPresent(text -> all.add(service + ": " + text)));
-        return all;
+    /** Whether a service is starting or catching up. */
+    public boolean isStarting() {
+        return services.stream().anyMatch(service -> service.state == State.STARTING)
+                || catchingUp.getAsBoolean();
     }
 
     /** Shows what the process waits for although it is ready. */

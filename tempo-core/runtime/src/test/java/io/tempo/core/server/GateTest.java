@@ -25,6 +25,7 @@ import io.tempo.core.auth.TokenSecrets;
 import io.tempo.core.config.AuthConfig;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.tasks.Outcomes;
 import io.tempo.core.testing.TestIssuer;
 import io.tempo.core.testing.TestServers;
 
@@ -320,6 +321,7 @@ class GateTest {
         assertThat(post(Access.WRITE)).startsWith("401");
         assertThat(post(Access.WRITE, "authorization: Bearer wrong")).startsWith("401");
         assertThat(gate.refusedSenders().orElseThrow().requests()).isEqualTo(2);
+        assertThat(Outcomes.ofPushes(gate.metrics()).counts().failed()).isEqualTo(2);
     }
 
     @Test

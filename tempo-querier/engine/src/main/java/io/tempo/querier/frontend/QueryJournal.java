@@ -1,7 +1,11 @@
 package io.tempo.querier.frontend;
 
 import io.tempo.core.config.QueryFrontendConfig;
+import io.tempo.core.memory.MemoryRefusedException;
+import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.traceql.TraceQlException;
+import io.tempo.core.traceql.engine.TraceQlEvaluationException;
+import io.tempo.core.traceql.metrics.SeriesLimitException;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryWork;
 import io.tempo.querier.frontend.queue.FrontendMetrics;
@@ -12,6 +16,7 @@ import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.CancellationException;
 
 /** Counts queries that have ended, and logs the slow ones. Thread-safe. */
@@ -49,6 +54,11 @@ final class QueryJournal {
                 clientsFault || failure == null && fast,
                 work,
                 again);
+        if (failure == null) {
+            metrics.outcomes().ended(work.caveats().partial().stream().findFirst());
+        } else if (isServersFault(failure)) {
+            metrics.outcomes().failed(Objects.toString(failure.getMessage(), failure.toString()));
+        }
         Duration slow = slo.durationSlo().isZero() ? SLOW : slo.durationSlo();
         if (query.elapsedNanos() > slow.toNanos()) {
             log.warn(
@@ -68,6 +78,22 @@ final class QueryJournal {
                     failure == null ? "answered" : "failed=\"" + failure.getMessage() + '"',
                     text(query.text()));
         }
+    }
+
+    /** False if the query is invalid or canceled, or asks for more than a limit allows. */
+    private static boolean isServersFault(Throwable failure) {
+        return switch (failure) {
+            case MemoryRefusedException e -> e.isRetryable();
+            case TraceQlException _,
+                    TraceQlEvaluationException _,
+                    AnswerTooLargeException _,
+                    SeriesLimitException _,
+                    QueueFullException _,
+                    CancellationException _,
+                    InterruptedException _ ->
+                    false;
+            default -> true;
+        };
     }
 
     private static boolean isFast(QueryContext query, QueryWork work, QueryFrontendConfig.Slo slo) {

@@ -10,6 +10,7 @@ import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.blocks.CompactedBlock;
+import io.tempo.core.tasks.Outcomes;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.Series;
@@ -174,6 +175,8 @@ final class QueryFrontendTest {
                     SearchAnswer answer = search(kit, FrontendKit.query(), "{ }", 1000);
                     assertThat(answer.work().caveats().missing()).containsExactly("block 4 is away");
                     assertThat(answer.work().completedJobs()).isLessThan(answer.work().jobs());
+                    assertThat(Outcomes.ofQueries(kit.meters).counts())
+                            .isEqualTo(new Outcomes.Counts(0, 1, "block 4 is away"));
                 });
     }
 
@@ -383,6 +386,7 @@ final class QueryFrontendTest {
                                         "{ }",
                                         10))
                 .isInstanceOf(QueryTimeoutException.class);
+        assertThat(Outcomes.ofQueries(kit.meters).counts().failed()).isOne();
     }
 
     @Test
@@ -468,6 +472,9 @@ final class QueryFrontendTest {
                             .isInstanceOf(AnswerTooLargeException.class)
                             .hasMessageContaining("ask for fewer traces");
                     assertThat(search(kit, FrontendKit.query(), "{ }", 5).traces()).hasSize(5);
+                    assertThat(Outcomes.ofQueries(kit.meters).counts())
+                            .as("a user's mistake is not counted")
+                            .isEqualTo(new Outcomes.Counts(1, 0, ""));
                 });
     }
 

@@ -133,7 +133,7 @@ class S3StorageTest {
                         "the status names the failing work",
                         () ->
                                 assertThat(tempo.get("/status/services").body())
-                                        .contains("cannot be stored", "cannot be listed"));
+                                        .contains("cannot be stored", "polling the block list failed"));
                 assertThat(tempo.get("/ready").statusCode()).isEqualTo(200);
 
                 // The first upload of the stop fails with all ten of its attempts.

@@ -7,6 +7,7 @@ import io.tempo.core.files.FileFailure;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.tasks.Outcomes;
 import io.tempo.core.tasks.PeriodicTask;
 
 import org.slf4j.Logger;
@@ -28,6 +29,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Keeps a {@link BlockList} current: reads the index of each tenant, or lists its blocks and writes
@@ -69,6 +71,8 @@ public final class BlockListPoller implements AutoCloseable {
     /** Why folders of the last poll could not be opened, by tenant. */
     private final Map<TenantId, String> denied = new ConcurrentHashMap<>();
 
+    /** Of polls that succeed as a whole; a failure is a tenant or a block that they left out. */
+    private final Outcomes completeness;
     /** Since the last poll that did not fail. */
     private volatile int failures;
 
@@ -92,6 +96,7 @@ public final class BlockListPoller implements AutoCloseable {
         this.clock = clock;
         this.metrics = new PollMetrics(registry, clock);
         this.tenantPoll = new TenantPoll(store, list, settings, clock, metrics);
+        this.completeness = Outcomes.addTask("blocklist-tenants", registry);
         this.ages = PollAges.none(settings.interval());
         this.task =
                 new PeriodicTask(
@@ -145,11 +150,6 @@ public final class BlockListPoller implements AutoCloseable {
         return Optional.of(
                 "the list of blocks in object storage is %s: %s"
                         .formatted(polledOnce ? "out of date" : "not known", lastFailure));
-    }
-
-    /** Why the last periodic poll failed; empty if it did not. */
-    public Optional<String> problem() {
-        return task.problem().or(() -> denied.values().stream().findAny()).map(reason -> "the blocks cannot be listed: " + reason);
     }
 
     /**
@@ -267,9 +267,19 @@ public final class BlockListPoller implements AutoCloseable {
                                     settings.tolerateTenantFailures()));
         }
         results.forEach(this::take);
+        completeness.ended(
+                Stream.concat(
+                                failed.stream().map(this::notListed),
+                                results.values().stream().flatMap(one -> one.damaged().stream()))
+                        .findFirst());
         ages = ages.polled(began, failed);
         list.aged(ages);
         metrics.polled(sample);
+    }
+
+    private String notListed(TenantId tenant) {
+        return "the blocks of tenant %s cannot be listed: %s"
+                .formatted(tenant, denied.getOrDefault(tenant, "see the log"));
     }
 
     private void take(TenantId tenant, TenantPoll.Result result) {

@@ -30,7 +30,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
  * Polls for the incidents of all tenants, and sends them to each Alertmanager as alerts. Polling
@@ -209,13 +208,6 @@ public final class IncidentAlerts implements AutoCloseable {
 
     private void wakeDeliveries() {
         deliveries.forEach(one -> one.task().wake());
-    }
-
-    /** Returns why alerts are not delivered or may be missing; empty if all is well. */
-    public Optional<String> problem() {
-        return Stream.concat(deliveries.stream().map(Delivery::task), Stream.of(polling))
-                .flatMap(task -> task.problem().stream())
-                .findFirst();
     }
 
     /** Returns the content of {@code /status/alerts}. Times are in RFC 3339, and "" for never. */

@@ -210,7 +210,7 @@ class IncidentAlertsTest {
                     .isEqualTo("Bearer secret");
             assertThat(labels.path("cluster").asText()).isEqualTo("eu");
             assertThat(labels.path("severity").asText()).isEqualTo("critical");
-            assertThat(sender.problem().orElseThrow())
+            assertThat(sender.status().findValuesAsText("problem").getFirst())
                     .endsWith("/closed/api/v2/alerts answered 401 Unauthorized: no org id");
             assertThat(sender.status().findValuesAsText("lastDelivery"))
                     .containsExactly("", at(23).toString());

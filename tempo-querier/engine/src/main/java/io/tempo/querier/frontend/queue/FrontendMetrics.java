@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.noop.NoopGauge;
 import io.tempo.core.metrics.Histograms;
+import io.tempo.core.tasks.Outcomes;
 import io.tempo.querier.frontend.context.QueryContext;
 import io.tempo.querier.frontend.context.QueryWork;
 
@@ -24,6 +25,7 @@ public final class FrontendMetrics {
     private final ConcurrentHashMap<String, AtomicInteger> queueLengths = new ConcurrentHashMap<>();
     private final Timer queueDuration;
     private final Counter partialAnswers;
+    private final Outcomes outcomes;
     private final DistributionSummary retries;
     private final Counter jobSeconds;
 
@@ -38,12 +40,18 @@ public final class FrontendMetrics {
                         .register(registry);
         this.partialAnswers =
                 registry.counter("tempo_query_frontend_partial_answers_total");
+        this.outcomes = Outcomes.ofQueries(registry);
         this.jobSeconds =
                 registry.counter("tempo_query_frontend_job_seconds_total");
         this.retries =
                 DistributionSummary.builder("tempo_query_frontend_retries")
                         .serviceLevelObjectives(0.5, 1, 2, 3, 4, 5)
                         .register(registry);
+    }
+
+    /** For the cluster status. */
+    public Outcomes outcomes() {
+        return outcomes;
     }
 
     void watchWaitingJobs(IntSupplier jobs) {
