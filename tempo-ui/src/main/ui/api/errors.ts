@@ -53,6 +53,7 @@ export interface ErrorGroup {
   /** Selects its spans. */
   query: string;
   roots: { service: string; operation: string; requests: number }[];
+  omittedRoots: number;
   examples: (Example & { startUnixMs: number; message: string })[];
 }
 
@@ -75,15 +76,20 @@ export interface ErrorGroups {
   groups: ErrorGroup[];
 }
 
-/** The response of `/api/errors/{id}`: who is affected by the errors of a group. */
+/** The response of `/api/errors/{id}`: who is affected by the errors of a group, or of several. */
 export interface Impact {
   group: ErrorGroup;
+  /** The groups that `group` adds up, if there are several. */
+  parts: ErrorGroup[];
+  /** Those with different frames in a sample, the most frequent first. */
+  stackTraces: (Example & { text: string; traces: number })[];
   text: string;
   warnings: string[];
   fields: {
     /** In TraceQL syntax. */
     key: string;
     service: string;
+    role: 'tenant' | 'user' | 'version' | 'pod' | 'other';
     distinct: number;
     /** Whether a value is more frequent than among the other requests, beyond chance. */
     distinctive: boolean;

@@ -17,6 +17,8 @@ interface Props {
   mark?: string;
   notes?: string[];
   values: ValueShares[];
+  /** The number of all values. With it, each of `values` is listed. */
+  total?: number;
   /** Whether a side has values that were not counted: a share of 0 then only means that a value is rare. */
   hasMore?: { selected: boolean; others: boolean };
 }
@@ -28,7 +30,9 @@ export function withoutScope(field: string): string {
 }
 
 /** The values of one field, with a bar for each of two sides. */
-export function ShareCard({ title, mark, notes = [], values, hasMore }: Props) {
+export function ShareCard({ title, mark, notes = [], values, total, hasMore }: Props) {
+  const shown = total === undefined ? values.slice(0, SHOWN) : values;
+  const omitted = (total ?? values.length) - shown.length;
   const bar = (side: 'selected' | 'others', share: number | undefined) => (
     <td class={`bar ${side}`}>
       {share !== undefined && (
@@ -56,7 +60,7 @@ export function ShareCard({ title, mark, notes = [], values, hasMore }: Props) {
         </tr>
       </thead>
       <tbody>
-        {values.slice(0, SHOWN).map(({ text, selected, others, link }) => {
+        {shown.map(({ text, selected, others, link }) => {
           const label = visible(shortened(text, 30)) || <em>empty</em>;
           return (
             <tr>
@@ -69,6 +73,13 @@ export function ShareCard({ title, mark, notes = [], values, hasMore }: Props) {
           );
         })}
       </tbody>
+      {omitted > 0 && (
+        <tfoot>
+          <tr>
+            <td class="hint" colSpan={3}>{`and ${hasMore ? 'at least ' : ''}${omitted.toLocaleString('en')} more`}</td>
+          </tr>
+        </tfoot>
+      )}
     </table>
   );
 }

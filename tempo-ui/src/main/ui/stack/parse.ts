@@ -68,6 +68,17 @@ export function titleOf({ heading }: Thrown): string {
     .trim();
 }
 
+/** Where an exception was thrown: the innermost frame of the application, or else of a library. */
+export function topFrameOf(text: string): string | undefined {
+  const entries = parseStackTrace(text)?.flatMap((thrown) => thrown.entries) ?? [];
+  const top = entries.find(({ kind }) => kind === 'application') ?? entries.find(({ kind }) => kind === 'library');
+  // Go prints the values of the arguments, and both Go and Python a second line.
+  return top?.text
+    .trim()
+    .split('\n')[0]!
+    .replace(/\([^()]*0x[^()]*\)$/, '(…)');
+}
+
 /** Splits lines into parts, each of which but the first begins with a match. */
 function splitBefore(lines: string[], start: RegExp): string[][] {
   const starts = lines.flatMap((line, at) => (at === 0 || start.test(line) ? [at] : []));

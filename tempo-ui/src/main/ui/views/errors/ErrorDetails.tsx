@@ -1,10 +1,12 @@
 import { askJson } from '../../api/client';
-import { impactOf, type ErrorGroup, type Example } from '../../api/errors';
+import { impactOf, type ErrorGroup, type Example, type Impact } from '../../api/errors';
 import { textAt, visible } from '../../api/values';
-import { about, count, time } from '../../parts/format';
+import { simpleName } from '../../parts/Failure';
+import { about, count, shortened, time } from '../../parts/format';
 import { LongText } from '../../parts/LongText';
 import { Problem } from '../../parts/Parts';
 import { StackTrace } from '../../parts/StackTrace';
+import { topFrameOf } from '../../stack/parse';
 import { useAnswer } from '../../state/answer';
 import type { Range } from '../../state/range';
 import { linkTo, type View } from '../../state/url';
@@ -16,6 +18,7 @@ import { WhoIsHit } from './WhoIsHit';
 const STACK = 'exception.stacktrace';
 
 interface Props {
+  /** Of a group, or of several with commas between them. */
   id: string;
   /** The group, if the page has it already. */
   known?: ErrorGroup;
@@ -35,7 +38,7 @@ export function ErrorDetails({ id, known, example, query, range, view }: Props) 
   const group = known ?? impact?.group;
   return (
     <div class="error-details">
-      <Exception group={group} example={example ?? group?.examples[0]} view={view} />
+      <Exception group={group} example={example ?? group?.examples[0]} impact={impact} view={view} />
       {failure !== undefined && <Problem failure={failure} />}
       {impact ? (
         <WhoIsHit impact={impact} view={view} />
@@ -78,38 +81,95 @@ async function stackOf(
   return stacks.find(({ isOwn }) => isOwn) ?? stacks.find(({ of }) => of === undefined) ?? stacks[0];
 }
 
-function Exception({ group, example, view }: { group?: ErrorGroup; example?: Example; view: View }) {
+function Exception({
+  group: all,
+  example,
+  impact,
+  view,
+}: {
+  group?: ErrorGroup;
+  example?: Example;
+  impact?: Impact;
+  view: View;
+}) {
+  const group = impact?.parts[0] ?? all;
   const { message: sent } = group?.examples.find(({ spanID }) => spanID === example?.spanID) ?? {};
   const stack = useAnswer(
     async (signal) => example && stackOf(example, { type: group?.exceptionType, message: sent }, signal),
     [example?.traceID, example?.spanID, group?.exceptionType],
   );
   const message = [group?.exceptionType, sent || group?.message].filter(Boolean).join(': ');
+  const own = stack.value && example ? [{ ...example, ...stack.value }] : [];
+  const stacks: (Example & { text: string; of?: string })[] = [...own, ...(impact?.stackTraces ?? [])];
+  // The JVM drops the frames of an exception that is thrown often.
+  const shown = stack.running ? own[0] : (stacks.find(({ text, of }) => !of && topFrameOf(text)) ?? stacks[0]);
   return (
     <section class="exception">
-      {group && !(message && stack.value?.text.startsWith(message)) && (
+      {impact && impact.parts.length > 0 && <Parts groups={impact.parts} view={view} />}
+      {group && !(message && shown?.text.startsWith(message)) && (
         <p class="full-message">
           <LongText text={message || 'No message'} />
         </p>
       )}
       {stack.failure !== undefined && <Problem failure={stack.failure} part="No stack trace" />}
-      {stack.value?.of && (
-        <p class="hint">{`The span has no stack trace. This one is from another span of its trace, in ${visible(stack.value.of)}.`}</p>
+      {shown?.of && (
+        <p class="hint">{`The span has no stack trace. This one is from another span of its trace, in ${visible(shown.of)}.`}</p>
       )}
-      {stack.value ? (
-        <StackTrace text={stack.value.text} />
+      {shown ? (
+        <StackTrace text={shown.text} />
       ) : (
         stack.failure === undefined && (
           <p class={stack.running ? 'hint older' : 'hint'}>
-            {stack.running ? 'Reading the stack trace …' : 'The newest example has no stack trace.'}
+            {stack.running ? 'Reading the stack trace …' : 'No stack trace was found.'}
           </p>
         )
       )}
-      {group && <Occurrences group={group} view={view} />}
+      {all && <TopFrames stacks={stacks.filter(({ of }) => !of)} spans={spansOf(all, view)} />}
+      {all && <Occurrences group={all} view={view} />}
     </section>
   );
 }
 
+function Parts({ groups, view }: { groups: ErrorGroup[]; view: View }) {
+  return (
+    <ul class="messages parts" aria-label="Groups of errors">
+      {groups.map((group) => (
+        <li>
+          <a href={linkTo({ ...view, p: 'errors', group: group.id })}>
+            <b>{`${about(group.estimated, group.requests.toLocaleString('en'))} ×`}</b>{' '}
+            {visible(
+              `${[simpleName(group.exceptionType), shortened(group.message, 120)].filter(Boolean).join(': ')} in ${group.service} ${group.operation}`,
+            )}
+          </a>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+/** Exceptions of one type and message share a group, even if unrelated code throws them. */
+function TopFrames({ stacks, spans }: { stacks: (Example & { text: string })[]; spans: View }) {
+  const byFrame = new Map<string, Example>();
+  for (const stack of stacks) {
+    const frame = topFrameOf(stack.text);
+    if (frame && !byFrame.has(frame)) {
+      byFrame.set(frame, stack);
+    }
+  }
+  return byFrame.size < 2 ? null : (
+    <>
+      <h3 class="hint">{`Thrown in ${byFrame.size} places`}</h3>
+      <ul class="messages top-frames">
+        {[...byFrame].map(([frame, { traceID, spanID }]) => (
+          <li>
+            <code>{visible(frame)}</code>{' '}
+            <a href={linkTo({ ...spans, p: 'trace', id: traceID, span: spanID })}>{`trace ${traceID}`}</a>
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
 function Occurrences({ group, view }: { group: ErrorGroup; view: View }) {
   const spans = spansOf(group, view);
   return (

@@ -2,7 +2,9 @@ import type { Impact } from '../../api/errors';
 import { visible } from '../../api/values';
 import { about, count } from '../../parts/format';
 import { Warnings } from '../../parts/Parts';
+import { serviceCondition } from '../../parts/services';
 import { ShareCard, withoutScope } from '../../parts/ShareCard';
+import { conditionText, OPERATION, type Condition } from '../../query/conditions';
 import { inTracesWith } from '../../query/spanFilters';
 import { linkTo, type View } from '../../state/url';
 import { spansOf } from './groupQuery';
@@ -10,8 +12,18 @@ import { spansOf } from './groupQuery';
 /** A value that is more frequent by this share is worth a card, even in too few requests to rule out chance. */
 const CLEAR_EXCESS = 0.5;
 
-function standsOut({ distinctive, values }: Impact['fields'][number]): boolean {
-  return distinctive || values.some(({ share, othersShare }) => share - (othersShare ?? 0) > CLEAR_EXCESS);
+function hasCard({ role, distinctive, values }: Impact['fields'][number]): boolean {
+  return (
+    role === 'tenant' ||
+    role === 'user' ||
+    distinctive ||
+    values.some(({ share, othersShare }) => share - (othersShare ?? 0) > CLEAR_EXCESS)
+  );
+}
+
+function rootCondition(service: string, operation: string): Condition {
+  const named = `${conditionText(serviceCondition(service))} && ${OPERATION} = ${JSON.stringify(operation)}`;
+  return { field: '', operator: '', value: named };
 }
 
 /** The operations, tenants, users, pods and versions of the requests with the errors of a group. */
@@ -20,9 +32,9 @@ export function WhoIsHit({ impact, view }: { impact: Impact; view: View }) {
   const spans = spansOf(group, view);
   // An attribute that is passed along has the same values in each service.
   const keys = impact.fields.map(({ key, values }) => JSON.stringify([key, values.map(({ value }) => value)]));
-  const cards = impact.fields.filter((field, i) => standsOut(field) && keys.indexOf(keys[i]!) === i);
+  const cards = impact.fields.filter((field, i) => hasCard(field) && keys.indexOf(keys[i]!) === i);
   const isSampled = group.examinedTraces < group.requests;
-  const shareOf = (text: string, requests: number) => ({ text, selected: requests / group.requests });
+  const narrowed = (text: string, q: string) => linkTo({ ...spans, label: `${spans.label}, ${text}`, q });
   return (
     <div class="impact">
       <Warnings texts={impact.warnings} />
@@ -37,17 +49,17 @@ export function WhoIsHit({ impact, view }: { impact: Impact; view: View }) {
           <ShareCard
             title={withoutScope(key)}
             mark={distinctive ? 'stands out' : undefined}
-            notes={[`${service} · ${count(distinct, 'value')}`]}
+            notes={[[service, count(distinct, 'value')].filter(Boolean).join(' · ')]}
+            total={distinct}
             values={values.map(({ value: text, literal, share, othersShare }) => ({
               text,
               selected: share,
               others: othersShare ?? undefined,
               link: literal
-                ? linkTo({
-                    ...spans,
-                    label: `${spans.label}, with ${withoutScope(key)} ${text}`,
-                    q: inTracesWith(group.query, { field: key, operator: '=', value: literal }),
-                  })
+                ? narrowed(
+                    `with ${withoutScope(key)} ${text}`,
+                    inTracesWith(group.query, { field: key, operator: '=', value: literal }),
+                  )
                 : undefined,
             }))}
           />
@@ -56,7 +68,15 @@ export function WhoIsHit({ impact, view }: { impact: Impact; view: View }) {
           <ShareCard
             title="Requests"
             notes={isSampled ? [`estimated from ${count(group.examinedTraces, 'trace')}`] : []}
-            values={group.roots.map(({ service, operation, requests }) => shareOf(`${service} ${operation}`, requests))}
+            total={group.roots.length + group.omittedRoots}
+            values={group.roots.map(({ service, operation, requests }) => ({
+              text: `${service} ${operation}`,
+              selected: requests / group.requests,
+              link: narrowed(
+                `in ${service} ${operation}`,
+                inTracesWith(group.query, rootCondition(service, operation)),
+              ),
+            }))}
           />
         )}
       </div>

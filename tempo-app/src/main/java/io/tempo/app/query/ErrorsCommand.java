@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 import java.io.PrintWriter;
+import java.util.List;
 
 /** {@code tempo query errors}. */
 @Command(
@@ -25,12 +26,13 @@ final class ErrorsCommand extends SelectionCommand {
     @Option(
             names = "--group",
             paramLabel = "ID",
-            description = "show who is affected by this group")
+            description =
+                    "show who is affected by this group, or by several with commas between them")
     private String group;
 
     @Override
     ApiRequest request() {
-        if (group != null && !group.matches("[0-9a-f]{16}")) {
+        if (group != null && !group.matches("[0-9a-f]{16}(?:,[0-9a-f]{16})*+")) {
             throw wrong("--group takes the 16 hex digits of a group: got " + Cells.clean(group));
         }
         return group == null
@@ -105,10 +107,35 @@ final class ErrorsCommand extends SelectionCommand {
     }
 
     private static void showImpact(JsonNode answer, Terminal terminal, PrintWriter out) {
-        out.println(Cells.clean(error(answer.path("group"))));
+        if (answer.path("parts").isEmpty()) {
+            out.println(Cells.clean(error(answer.path("group"))));
+        }
+        for (JsonNode part : answer.path("parts")) {
+            out.println(Cells.clean(figure(part, "requests") + " x " + error(part)));
+        }
         out.println(Cells.clean(answer.path("text").asText()));
         out.println(
                 "newest: trace " + Cells.clean(answer.at("/group/examples/0/traceID").asText()));
+        if (answer.path("stackTraces").size() > 1) {
+            for (JsonNode one : answer.path("stackTraces")) {
+                out.printf(
+                        "stack trace of %s in the sample: trace %s%n",
+                        Quantity.count(one.path("traces").asLong(), "trace"),
+                        Cells.clean(one.path("traceID").asText()));
+            }
+        }
+        JsonNode roots = answer.at("/group/roots");
+        printAll(
+                "requests",
+                roots.valueStream().map(ErrorsCommand::root).toList(),
+                roots.size() + answer.at("/group/omittedRoots").asInt(),
+                out);
+        for (JsonNode field : answer.path("fields")) {
+            if (field.path("role").asText().matches("tenant|user")) {
+                List<String> values = field.path("values").findValuesAsText("value");
+                printAll(field.path("key").asText(), values, field.path("distinct").asInt(), out);
+            }
+        }
         if (answer.path("fields").isEmpty()) {
             return;
         }
@@ -131,6 +158,18 @@ final class ErrorsCommand extends SelectionCommand {
         }
         out.println();
         table.print(terminal, out);
+    }
+
+    private static String root(JsonNode root) {
+        return root.path("service").asText() + " " + root.path("operation").asText();
+    }
+
+    /** Prints nothing for a single value, which the summary or the table has. */
+    private static void printAll(String name, List<String> values, int total, PrintWriter out) {
+        if (total > 1) {
+            String rest = total > values.size() ? " and " + (total - values.size()) + " more" : "";
+            out.println(Cells.clean(name + ": " + String.join(", ", values) + rest));
+        }
     }
 
     private static String error(JsonNode group) {

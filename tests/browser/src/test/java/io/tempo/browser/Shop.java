@@ -200,6 +200,17 @@ final class Shop {
             }
         }
 
+        Made throwing(String type, String message, String stackTrace) {
+            fail(message, null);
+            span.addEventsBuilder()
+                    .setName("exception")
+                    .setTimeUnixNano(span.getEndTimeUnixNano())
+                    .addAttributes(text("exception.type", type))
+                    .addAttributes(text("exception.message", message))
+                    .addAttributes(text("exception.stacktrace", stackTrace));
+            return this;
+        }
+
         /** Adds this span and its descendants to the request. */
         void finish() {
             spans.computeIfAbsent(service, name -> new ArrayList<>()).add(span.build());

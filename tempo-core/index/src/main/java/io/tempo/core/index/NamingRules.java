@@ -16,10 +16,10 @@ import java.util.List;
 final class NamingRules {
 
     /** Each file that follows the current rules has this part, with one empty page. */
-    private static final String MARKER = "naming-rules.2";
+    private static final String MARKER = "naming-rules.3";
 
-    /** The marker of release 0.10, which would rebuild a file without it again and again. */
-    private static final String EARLIER_MARKER = "naming-rules.1";
+    /** Earlier releases would rebuild a file without their marker again and again. */
+    private static final List<String> EARLIER_MARKERS = List.of("naming-rules.1", "naming-rules.2");
 
     /** Name prefixes of the parts with facts, rollups and flat tables. */
     private static final List<String> COMPUTED =
@@ -36,7 +36,9 @@ final class NamingRules {
 
     /** Marks a file as one that follows the current rules. */
     static void mark(IndexWriter writer) throws IOException {
-        writer.pageBeyondLimit(EARLIER_MARKER, new byte[0]);
+        for (String earlier : EARLIER_MARKERS) {
+            writer.pageBeyondLimit(earlier, new byte[0]);
+        }
         writer.pageBeyondLimit(MARKER, new byte[0]);
     }
 

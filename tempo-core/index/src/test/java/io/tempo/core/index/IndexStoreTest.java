@@ -141,7 +141,8 @@ final class IndexStoreTest {
     @CsvSource({
         "hides-log-records.1, false",
         "hides-log-records.1 naming-rules.1, false",
-        "hides-log-records.1 naming-rules.1 naming-rules.2, true"
+        "hides-log-records.1 naming-rules.1 naming-rules.2, false",
+        "hides-log-records.1 naming-rules.1 naming-rules.2 naming-rules.3, true"
     })
     void anIndexWithoutTheCurrentMarkerServesOnlyLookupsUntilItIsRebuilt(
             String markers, boolean isCurrent) throws IOException {

@@ -446,19 +446,12 @@ final class SpanError {
         return a.isEmpty() || b.isEmpty() ? a + b : a + " && " + b;
     }
 
-    /** The cause of a wrapper exception, unless the wrapper's message already has it. */
+    /** The cause of a wrapper exception. */
     private Optional<RootCause> rootCause() {
         if (exceptionEvent < 0 || !RootCause.mayBeWrapper(type.text(), message.text())) {
             return Optional.empty();
         }
-        return RootCause.in(texts.ofEvent(exceptionEvent, "exception.stacktrace").text())
-                .filter(
-                        root ->
-                                !message.text()
-                                        .contains(
-                                                root.message().isEmpty()
-                                                        ? root.type()
-                                                        : root.message()));
+        return RootCause.in(texts.ofEvent(exceptionEvent, "exception.stacktrace").text());
     }
 
     /**

@@ -63,8 +63,8 @@ final class McpDiagnosis {
                                 QUERY,
                                 Tool.Argument.optional(
                                         "group_id",
-                                        "the id of a group; give the query and times that listed"
-                                                + " it"),
+                                        "the id of a group, or several with commas; give the query"
+                                            + " and times that listed it"),
                                 McpForm.SHORT.argument()),
                         this::errors),
                 new Tool<>(
@@ -177,6 +177,7 @@ final class McpDiagnosis {
         if (form == McpForm.SHORT) {
             // The generated queries are half of a list; a group's own answer has its query.
             answer.path("groups").forEach(one -> ((ObjectNode) one).remove("query"));
+            answer.path("parts").forEach(one -> ((ObjectNode) one).remove("query"));
         }
         return form.content(
                 "errors",

@@ -14,7 +14,9 @@ import io.tempo.querier.api.request.LogRecordForm;
 import io.tempo.querier.frontend.context.Caller;
 
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -22,7 +24,7 @@ import java.util.stream.Stream;
 
 /**
  * Adds the first frames of a stack trace to each error group in the response of an MCP tool. The
- * frames come from the group's newest example.
+ * frames come from the group's newest example that has any.
  */
 final class McpStackTraces {
 
@@ -32,12 +34,15 @@ final class McpStackTraces {
     private static final int LINES_IN_LIST = 4;
     private static final int LINES_OF_ONE_GROUP = 12;
     private static final int LINE_LENGTH = 160;
-
+    private static final int DISTINCT_TOPS = 5;
+    private static final String CAUSED_BY = "\nCaused by: ";
     private static final Pattern PYTHON = Pattern.compile(" *+(?:\\+ Exception Group )?Traceback");
 
     /** The borders that Python draws around a group of exceptions, and its marks below code. */
     private static final Pattern PYTHON_ART =
             Pattern.compile("^[ |]*+(?:[~^]++$|\\+-[-+ .\\d]*+$|\\+ (?=Exception Group))?");
+
+    private static final Pattern FRAME = Pattern.compile("^(?:at|File) |\\.go:\\d");
 
     private final TraceApi traces;
 
@@ -46,7 +51,8 @@ final class McpStackTraces {
     }
 
     /**
-     * Adds {@code stackTrace} to the {@code group} of an answer, or to its first {@code groups}.
+     * Adds {@code stackTrace} to the {@code group} of an answer, or to its first {@code groups},
+     * and shortens its {@code stackTraces}.
      */
     void addTo(ObjectNode answer, Caller caller) throws InterruptedException {
         boolean isOne = answer.has("group");
@@ -54,6 +60,7 @@ final class McpStackTraces {
         for (JsonNode group : Iterables.limit(groups, LISTED_GROUPS)) {
             try {
                 stackTraceOf(group, caller)
+                        .or(() -> Optional.ofNullable(answer.at("/stackTraces/0/text").textValue()))
                         .map(text -> top(text, isOne ? LINES_OF_ONE_GROUP : LINES_IN_LIST))
                         .ifPresent(text -> ((ObjectNode) group).put("stackTrace", text));
             } catch (ApiException e) {
@@ -61,12 +68,43 @@ final class McpStackTraces {
                         .add("A stack trace could not be read: " + e.getMessage());
             }
         }
+        shorten(answer);
+    }
+
+    /** Keeps the tops of {@code stackTraces}, and none if these only repeat {@code stackTrace}. */
+    static void shorten(ObjectNode answer) {
+        Map<List<String>, ObjectNode> byFrames = new LinkedHashMap<>();
+        for (JsonNode one : answer.path("stackTraces")) {
+            String top = top(one.path("text").asText(), LINES_OF_ONE_GROUP);
+            byFrames.merge(
+                    top.lines().filter(FRAME.asPredicate()).toList(),
+                    ((ObjectNode) one).put("text", top),
+                    (a, b) -> a.put("traces", a.path("traces").asInt() + b.path("traces").asInt()));
+        }
+        answer.remove("stackTraces");
+        if (byFrames.size() > 1) {
+            byFrames.values().stream()
+                    .limit(DISTINCT_TOPS)
+                    .forEach(answer.putArray("stackTraces")::add);
+            answer.put("omittedStackTraces", Math.max(0, byFrames.size() - DISTINCT_TOPS));
+        }
+    }
+
+    private Optional<String> stackTraceOf(JsonNode group, Caller caller)
+            throws ApiException, InterruptedException {
+        for (JsonNode example : group.path("examples")) {
+            Optional<String> found = stackTraceOf(group, example, caller);
+            // Most errors without an exception type have no stack trace in any example.
+            if (found.isPresent() || group.path("exceptionType").asText().isEmpty()) {
+                return found;
+            }
+        }
+        return Optional.empty();
     }
 
     /** That of the example's span, or else that of the same exception in a log record. */
-    private Optional<String> stackTraceOf(JsonNode group, Caller caller)
+    private Optional<String> stackTraceOf(JsonNode group, JsonNode example, Caller caller)
             throws ApiException, InterruptedException {
-        JsonNode example = group.at("/examples/0");
         String spanId = example.path("spanID").asText();
         List<Span> spans =
                 traces
@@ -120,11 +158,15 @@ final class McpStackTraces {
         return hasType && KeyValues.text(event, "exception.message").startsWith(message);
     }
 
-    /** The innermost calls, which Python prints last. An ellipsis stands for the others. */
+    /**
+     * The innermost calls, which Python prints last, and Java below the last cause. An ellipsis
+     * stands for the others.
+     */
     static String top(String stackTrace, int most) {
         boolean isPython = PYTHON.matcher(stackTrace).lookingAt();
         List<String> lines =
                 stackTrace
+                        .substring(isPython ? 0 : stackTrace.lastIndexOf(CAUSED_BY) + 1)
                         .lines()
                         .map(line -> isPython ? PYTHON_ART.matcher(line).replaceFirst("") : line)
                         .map(String::strip)

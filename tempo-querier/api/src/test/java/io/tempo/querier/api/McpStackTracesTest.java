@@ -25,6 +25,22 @@ class McpStackTracesTest {
     }
 
     @Test
+    void stackTracesAreListedOnceForEachTopOfTheirCause() {
+        ObjectNode answer = JsonNodeFactory.instance.objectNode();
+        for (String cause : List.of("1\n\tat Cart.add", "2\n\tat Cart.add", "3\n\tat Order.pay")) {
+            answer.withArrayProperty("stackTraces")
+                    .addObject()
+                    .put("text", "Wrapper\n\tat Servlet.run\nCaused by: Oops " + cause)
+                    .put("traces", 2);
+        }
+        McpStackTraces.shorten(answer);
+        assertThat(answer.path("stackTraces"))
+                .map(one -> one.path("traces") + " " + one.path("text").asText())
+                .containsExactly(
+                        "4 Caused by: Oops 1\nat Cart.add", "2 Caused by: Oops 3\nat Order.pay");
+    }
+
+    @Test
     void theTopOfAPythonExceptionGroupIsWhereAMemberWasRaised() {
         String group =
                 """

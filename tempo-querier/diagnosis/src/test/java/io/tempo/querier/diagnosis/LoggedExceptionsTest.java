@@ -251,6 +251,12 @@ class LoggedExceptionsTest {
             assertThat(group.exceptionType()).isEqualTo("PostgresException");
             assertThat(group.message()).startsWith("the ");
             assertThat(source.count(group.query())).as(group.query()).isEqualTo(3);
+            assertThat(
+                            source.ask(traces -> ErrorGroups.impact(traces, ALL, 10, group.id()))
+                                    .orElseThrow()
+                                    .stackTraces())
+                    .singleElement()
+                    .satisfies(one -> assertThat(one.text()).endsWith(group.message()));
         }
     }
 

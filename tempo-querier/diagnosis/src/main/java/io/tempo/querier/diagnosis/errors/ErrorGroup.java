@@ -31,15 +31,18 @@ import java.util.stream.Collectors;
  */
 final class ErrorGroup {
     private static final int MAX_MESSAGES = 5;
-    private static final int MAX_ROOTS = 5;
     private static final int MAX_EXAMPLES = 3;
     private static final int MAX_WITHOUT_ROUTE = 100;
+
+    /** The filter of more groups would not fit into a URL, so it selects their services' errors. */
+    private static final int MAX_FILTERED_PARTS = 10;
 
     private final ErrorKey key;
     private final Set<ErrorKey> members = new HashSet<>();
     private ErrorTally tally;
     private boolean isShared = true;
     private boolean isUnsure;
+    private List<ErrorGroup> parts = List.of();
 
     /** Caches {@link #roots}, which a report asks of each of thousands of groups several times. */
     private List<Map.Entry<Operation, Double>> roots;
@@ -52,6 +55,27 @@ final class ErrorGroup {
         this.key = key;
         this.tally = tally;
         members.add(member);
+    }
+
+    /** Adds up groups, under the key of the first. */
+    static ErrorGroup sumOf(List<ErrorGroup> parts) {
+        ErrorGroup first = parts.getFirst();
+        if (parts.size() == 1) {
+            return first;
+        }
+        ErrorGroup sum = new ErrorGroup(first.key, first.key, new ErrorTally(first.tally.fields()));
+        parts.forEach(sum::add);
+        sum.parts = parts;
+        // A request has one cause, but counts once for each of its other errors.
+        sum.isUnsure =
+                parts.stream().anyMatch(ErrorGroup::isDoubted)
+                        || sum.requests(Outcome.HANDLED) + sum.requests(Outcome.UNDECIDED) > 0;
+        return sum;
+    }
+
+    /** Returns the groups of a {@link #sumOf sum}; otherwise none. */
+    List<ErrorGroup> parts() {
+        return parts;
     }
 
     ErrorKey key() {
@@ -153,6 +177,19 @@ final class ErrorGroup {
 
     /** Returns a TraceQL filter that finds the spans with this error. */
     String filter() {
+        if (parts.size() > MAX_FILTERED_PARTS) {
+            String any =
+                    anyOf(
+                            ErrorTally.Field.SPAN,
+                            span -> ServiceNamer.condition(span.getFirst()),
+                            MAX_FILTERED_PARTS);
+            return "{ " + SpanOutcome.ANY_ERROR + " && (" + any + ") }";
+        }
+        if (!parts.isEmpty()) {
+            return parts.stream()
+                    .map(ErrorGroup::filter)
+                    .collect(Collectors.joining(" || ", "(", ")"));
+        }
         if (lacksRoute()) {
             String any =
                     anyOf(
@@ -205,7 +242,8 @@ final class ErrorGroup {
             DiagnosisFilter filter,
             UnaryOperator<String> services,
             List<Long> counts,
-            String trend) {
+            String trend,
+            int maxRoots) {
         List<ErrorReport.Message> messages =
                 mostFrequent(ErrorTally.Field.MESSAGE, List::getFirst).stream()
                         .map(e -> new ErrorReport.Message(e.getKey(), rounded(e.getValue())))
@@ -241,7 +279,7 @@ final class ErrorGroup {
                 Math.clamp(tally.lastEndMillis(), first, last),
                 filter.spans(filter()).query(),
                 roots().stream()
-                        .limit(MAX_ROOTS)
+                        .limit(maxRoots)
                         .map(
                                 root ->
                                         new ErrorReport.Root(
@@ -249,6 +287,7 @@ final class ErrorGroup {
                                                 root.getKey().name(),
                                                 rounded(root.getValue())))
                         .toList(),
+                Math.max(0, roots().size() - maxRoots),
                 tally.examples().stream().limit(MAX_EXAMPLES).map(ErrorGroup::example).toList());
     }
 

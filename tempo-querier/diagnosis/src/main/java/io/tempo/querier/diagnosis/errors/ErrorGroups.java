@@ -1,5 +1,6 @@
 package io.tempo.querier.diagnosis.errors;
 
+import com.google.common.base.Splitter;
 import com.google.common.collect.Maps;
 import com.google.common.primitives.Ints;
 
@@ -37,6 +38,7 @@ import java.util.stream.Stream;
  */
 public final class ErrorGroups {
     private static final int MAX_GROUPS = 100;
+    private static final int ROOTS_IN_LIST = 5;
 
     /**
      * The most groups for errors that differ only in their message. Further messages probably
@@ -135,30 +137,50 @@ public final class ErrorGroups {
     }
 
     private ErrorReport.Group describe(ErrorGroup group) {
+        return describe(group, timeline.trendOf(group), ROOTS_IN_LIST);
+    }
+
+    private ErrorReport.Group describe(ErrorGroup group, String trend, int maxRoots) {
         double[] counts = group.tally().requestsBySteps((int) filteredTraces.spec().steps());
         return group.describe(
                 filteredTraces.filter(),
                 services,
                 Arrays.stream(counts).mapToObj(Math::round).toList(),
-                timeline.trendOf(group));
+                trend,
+                maxRoots);
     }
 
     /**
-     * Returns who is affected by the error group with the given id; empty if there is no such
-     * group.
+     * Returns who is affected by some error groups together; empty if none of them exists.
+     *
+     * @param ids separated by commas; the first one names the sum
      */
     public static Optional<ErrorImpact> impact(
-            DiagnosisSession session, DiagnosisFilter filter, long stepSeconds, String id)
+            DiagnosisSession session, DiagnosisFilter filter, long stepSeconds, String ids)
             throws InterruptedException {
         FilteredTraces filteredTraces = FilteredTraces.forErrors(session, filter, stepSeconds);
         ErrorGroups all = new ErrorGroups(filteredTraces, true);
-        for (ErrorGroup group : all.groups) {
-            if (group.key().id().equals(id)) {
-                return Optional.of(
-                        new ImpactSearch(filteredTraces, group).run(all.describe(group)));
-            }
+        List<ErrorGroup> parts = all.withIds(Splitter.on(',').splitToList(ids));
+        if (parts.isEmpty()) {
+            return Optional.empty();
         }
-        return Optional.empty();
+        ErrorGroup sum = ErrorGroup.sumOf(parts);
+        String trend = parts.size() == 1 ? all.timeline.trendOf(sum) : "";
+        return Optional.of(
+                new ImpactSearch(filteredTraces, sum)
+                        .run(
+                                all.describe(sum, trend, ImpactSearch.MAX_LISTED),
+                                sum.parts().stream().map(all::describe).toList()));
+    }
+
+    /** Returns TraceQL for the spans of some groups, of which at least one must exist. */
+    public String queryOf(List<String> ids) {
+        return filteredTraces.filter().spans(ErrorGroup.sumOf(withIds(ids)).filter()).query();
+    }
+
+    private List<ErrorGroup> withIds(List<String> ids) {
+        Map<String, ErrorGroup> byId = Maps.uniqueIndex(groups, group -> group.key().id());
+        return ids.stream().distinct().filter(byId::containsKey).map(byId::get).toList();
     }
 
     private List<ErrorGroup> group() {

@@ -11,6 +11,8 @@ import java.util.List;
  * @param sample the sampled requests that have the error
  * @param others the sampled requests of the same root operations that do not have the error
  * @param fields the compared attributes, distinctive ones first
+ * @param parts the groups that {@code group} adds up, if several were asked for; otherwise empty
+ * @param stackTraces those with different frames in a sample of the traces, the most frequent first
  */
 public record ErrorImpact(
         ErrorReport.Group group,
@@ -18,12 +20,22 @@ public record ErrorImpact(
         SampleSize sample,
         SampleSize others,
         List<Field> fields,
+        List<ErrorReport.Group> parts,
+        List<StackTrace> stackTraces,
         List<String> warnings) {
+
+    /**
+     * A stack trace, from the newest sampled trace that has its frames.
+     *
+     * @param traces the number of sampled traces with these frames
+     */
+    public record StackTrace(String text, String traceID, String spanID, int traces) {}
 
     /**
      * An attribute of the failed spans or of their ancestors.
      *
      * @param key the attribute's name in TraceQL
+     * @param service "" for the tenants and users of an impact, which are those of all services
      * @param role tenant, user, version, pod or other
      * @param distinct the number of its distinct values among the requests with the error
      * @param distinctive whether the first value is significantly more frequent than among the

@@ -55,6 +55,8 @@ public record ErrorReport(
      * @param firstUnixMs when the first span with the error ended
      * @param lastUnixMs when the last span with the error ended
      * @param query TraceQL that finds the spans with the error
+     * @param omittedRoots how many root operations {@code roots} leaves out; a lower bound if
+     *     {@code examinedTraces} is less than {@code requests}
      * @param examples the newest occurrences
      */
     public record Group(
@@ -83,6 +85,7 @@ public record ErrorReport(
             long lastUnixMs,
             String query,
             List<Root> roots,
+            int omittedRoots,
             List<Example> examples) {}
 
     /** An error message as it was sent, and the number of requests that have it. */

@@ -3,6 +3,7 @@ package io.tempo.querier.diagnosis.errors;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -41,10 +42,15 @@ enum FieldRole {
     }
 
     /**
-     * Returns the noun for a value of the attribute, such as "tenant". Outside Kubernetes, a pod is
-     * called "host" or "instance".
+     * Returns the noun for a value of the attribute, such as "tenant" or "customer". Outside
+     * Kubernetes, a pod is called "host" or "instance".
      */
     String noun(String key) {
+        if (this == TENANT || this == USER) {
+            Matcher parts = keys.matcher(key);
+            String word = parts.matches() ? parts.group(2).toLowerCase(Locale.ROOT) : word();
+            return word.equals("enduser") ? "user" : word.equals("org") ? "organization" : word;
+        }
         if (this != POD || key.contains("pod")) {
             return word();
         }

@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -44,6 +45,9 @@ public final class FieldShares {
 
     private final Map<Place, Map<Value, Tally>> values = new LinkedHashMap<>();
     private final Map<Place, Tally> traces = new HashMap<>();
+
+    /** The keys whose values are counted across all services. */
+    private final Set<String> ofRequests;
 
     /**
      * A number of sampled traces, with the sum of their weights and the sum of their squared
@@ -79,7 +83,8 @@ public final class FieldShares {
      */
     private record Value(String text, AnyValue.ValueCase type) {}
 
-    private FieldShares(List<WeightedTrace> sample) {
+    private FieldShares(List<WeightedTrace> sample, Set<String> ofRequests) {
+        this.ofRequests = ofRequests;
         for (int trace = 0; trace < sample.size(); trace++) {
             add(trace, sample.get(trace));
         }
@@ -88,13 +93,24 @@ public final class FieldShares {
     /**
      * Compares the attributes of the affected traces with those of the others. An attribute that
      * names no tenant, user, version or pod is returned only if one of its values is significantly
-     * more frequent in the affected traces.
+     * more frequent in the affected traces. Tenants and users are counted across services, since
+     * each caller knows only its own.
      */
     static List<ErrorImpact.Field> compare(
             List<ExamplePaths.Field> fields, List<WeightedTrace> hit, List<WeightedTrace> others) {
-        FieldShares ofHit = new FieldShares(hit);
-        FieldShares ofOthers = new FieldShares(others);
+        Set<String> users =
+                fields.stream()
+                        .filter(
+                                one ->
+                                        one.role() == FieldRole.TENANT
+                                                || one.role() == FieldRole.USER)
+                        .map(ExamplePaths.Field::key)
+                        .collect(Collectors.toSet());
+        return compare(fields, new FieldShares(hit, users), new FieldShares(others, users));
+    }
 
+    private static List<ErrorImpact.Field> compare(
+            List<ExamplePaths.Field> fields, FieldShares ofHit, FieldShares ofOthers) {
         List<ErrorImpact.Field> compared = new ArrayList<>();
         for (ExamplePaths.Field field : fields) {
             for (Place place : ofHit.values.keySet()) {
@@ -115,7 +131,8 @@ public final class FieldShares {
      */
     public static Stream<ErrorImpact.Field> distinctive(
             List<ExamplePaths.Field> fields, List<WeightedTrace> hit, List<WeightedTrace> others) {
-        return compare(fields, hit, others).stream()
+        return compare(fields, new FieldShares(hit, Set.of()), new FieldShares(others, Set.of()))
+                .stream()
                 .filter(ErrorImpact.Field::distinctive)
                 .sorted(
                         Comparator.comparingDouble(
@@ -134,7 +151,8 @@ public final class FieldShares {
                                     nameOf(attribute.getValue()),
                                     attribute.getValue().getValueCase());
                     if (!value.text.isEmpty()) {
-                        Place place = new Place(service, attribute.getKey());
+                        String key = attribute.getKey();
+                        Place place = new Place(ofRequests.contains(key) ? "" : service, key);
                         values.computeIfAbsent(place, _ -> new LinkedHashMap<>())
                                 .computeIfAbsent(value, _ -> new Tally())
                                 .add(trace, request.weight());
@@ -158,7 +176,10 @@ public final class FieldShares {
                                 Comparator.<Value, Boolean>comparing(distinctive::contains)
                                         .thenComparingDouble(value -> counts.get(value).requests)
                                         .reversed())
-                        .limit(MAX_VALUES)
+                        .limit(
+                                ofRequests.contains(place.key())
+                                        ? ImpactSearch.MAX_LISTED
+                                        : MAX_VALUES)
                         .map(value -> describe(place, value, others))
                         .toList();
         return new ErrorImpact.Field(

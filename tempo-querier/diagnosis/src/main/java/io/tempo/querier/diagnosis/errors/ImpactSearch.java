@@ -14,9 +14,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -26,10 +28,15 @@ import java.util.stream.Stream;
  */
 final class ImpactSearch {
 
+    /** The most root operations, tenants and users that are listed. */
+    static final int MAX_LISTED = 20;
+
     private static final int EXAMPLES = 3;
+    private static final int EXAMINED_PARTS = 5;
     private static final int DISTINCTIVE_IN_TEXT = 3;
     private static final int MAX_ROOTS = 5;
-
+    private static final BinaryOperator<ErrorImpact.Field> WITH_MORE_VALUES =
+            BinaryOperator.maxBy(Comparator.comparingInt(ErrorImpact.Field::distinct));
     private final FilteredTraces filteredTraces;
     private final ErrorGroup group;
 
@@ -38,7 +45,8 @@ final class ImpactSearch {
         this.group = group;
     }
 
-    ErrorImpact run(ErrorReport.Group described) throws InterruptedException {
+    ErrorImpact run(ErrorReport.Group described, List<ErrorReport.Group> parts)
+            throws InterruptedException {
         ExamplePaths paths = paths();
         int size = ReadBudget.ATTRIBUTE_TRACES;
         LongStream errors = group.members().stream().mapToLong(ListMatchingTraces::hashOf);
@@ -61,7 +69,14 @@ final class ImpactSearch {
                 new SampleSize(hit.size(), described.requests(), described.requests() > hit.size());
         String text = text(described, sample, fields);
         return new ErrorImpact(
-                described, text, sample, SampleSize.of(others), fields, filteredTraces.warnings());
+                described,
+                text,
+                sample,
+                SampleSize.of(others),
+                fields,
+                parts,
+                StackTraces.of(group, failing, filteredTraces.filter()),
+                filteredTraces.warnings());
     }
 
     /** Rescales the weights of a sample so that they add up to the group's number of requests. */
@@ -82,7 +97,8 @@ final class ImpactSearch {
 
     /**
      * Collects operations and attributes from up to {@link #EXAMPLES} traces with the error: first
-     * the newest of each root operation, then other recent ones.
+     * the newest of each root operation, then other recent ones. A sum of groups adds the newest
+     * trace of each.
      */
     private ExamplePaths paths() throws InterruptedException {
         Set<Integer> roots = new HashSet<>();
@@ -93,8 +109,14 @@ final class ImpactSearch {
         }
         ExamplePaths paths = new ExamplePaths();
         paths.add(group.key());
-        for (ErrorTally.Example example :
-                Stream.concat(firsts.stream(), rest.stream()).limit(EXAMPLES).toList()) {
+        group.parts().forEach(part -> paths.add(part.key()));
+        Stream<ErrorTally.Example> ofParts =
+                group.parts().stream()
+                        .limit(EXAMINED_PARTS)
+                        .flatMap(part -> part.tally().examples().stream().limit(1));
+        Stream<ErrorTally.Example> own =
+                Stream.concat(firsts.stream(), rest.stream()).limit(EXAMPLES);
+        for (ErrorTally.Example example : Stream.concat(own, ofParts).distinct().toList()) {
             paths.add(
                     filteredTraces.session().trace(example.trace(), filteredTraces.filter()),
                     HexFormat.of().toHexDigits(example.spanId()));
@@ -117,16 +139,20 @@ final class ImpactSearch {
                 .forEach(parts::add);
         // Attributes are read only from the operations that the example traces have, so further
         // root operations may add values.
-        boolean isLowerBound = sample.sampled() || group.roots().size() > EXAMPLES;
+        boolean isLowerBound =
+                sample.sampled()
+                        || group.roots().size() > EXAMPLES
+                        || this.group.parts().size() > EXAMINED_PARTS;
+        Map<String, ErrorImpact.Field> byNoun = new LinkedHashMap<>();
         for (FieldRole role : List.of(FieldRole.TENANT, FieldRole.USER, FieldRole.POD)) {
             fields.stream()
                     .filter(field -> field.role().equals(role.word()))
                     .filter(one -> role != FieldRole.POD || one.service().equals(group.service()))
-                    .findFirst()
-                    .filter(field -> !field.distinctive() || field.distinct() > 1)
-                    .map(field -> ReportNumbers.count(field.distinct(), role.noun(field.key())))
-                    .ifPresent(count -> parts.add((isLowerBound ? "at least " : "") + count));
+                    .forEach(one -> byNoun.merge(role.noun(one.key()), one, WITH_MORE_VALUES));
         }
+        byNoun.values().removeIf(field -> field.distinctive() && field.distinct() == 1);
+        String bound = isLowerBound ? "at least " : "";
+        byNoun.forEach((noun, one) -> parts.add(bound + ReportNumbers.count(one.distinct(), noun)));
         return String.join("; ", parts);
     }
 
@@ -148,7 +174,7 @@ final class ImpactSearch {
                                 (double) root.requests() / (double) group.requests())
                         + " "
                         + root.operation()
-                : ", at least " + group.roots().size() + " operations";
+                : ", at least " + (group.roots().size() + group.omittedRoots()) + " operations";
     }
 
     private static String text(ErrorImpact.Field field) {

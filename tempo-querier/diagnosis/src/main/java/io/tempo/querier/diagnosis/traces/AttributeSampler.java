@@ -107,6 +107,13 @@ public final class AttributeSampler {
             return where(one -> !shared.contains(one.key));
         }
 
+        /** Returns a smaller uniform sample, whose weights are not adjusted. */
+        public Picked first(int count) {
+            List<Pick> kept = picks.stream().limit(count).toList();
+            return new Picked(
+                    session, kept, weight, kept.stream().map(Pick::trace).toList(), window);
+        }
+
         private Picked where(Predicate<Pick> test) {
             return new Picked(session, picks.stream().filter(test).toList(), weight, read, window);
         }

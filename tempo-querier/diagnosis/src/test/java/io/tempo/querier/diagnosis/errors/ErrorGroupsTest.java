@@ -6,6 +6,10 @@ import static io.tempo.querier.diagnosis.SpanSource.Call.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import static java.util.stream.Collectors.joining;
+
+import io.opentelemetry.proto.common.v1.AnyValue;
+import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.SpanSource;
@@ -344,5 +348,106 @@ class ErrorGroupsTest {
     void anErrorHasTheTimeOfItsSpanNotOfItsTrace() throws Exception {
         source.add(1000, 1, server("web", 1500, client("web", 1).failing("miss")));
         assertThat(report().groups().getFirst().firstUnixMs()).isEqualTo(1_001_501);
+    }
+
+    private static Call throwing(String type, String message, String stackTrace) {
+        return server("web", 5)
+                .failing(message)
+                .with(
+                        span ->
+                                span.addEventsBuilder()
+                                        .setName("exception")
+                                        .addAttributes(text("exception.type", type))
+                                        .addAttributes(text("exception.message", message))
+                                        .addAttributes(text("exception.stacktrace", stackTrace)));
+    }
+
+    private static KeyValue text(String key, String value) {
+        return KeyValue.newBuilder()
+                .setKey(key)
+                .setValue(AnyValue.newBuilder().setStringValue(value))
+                .build();
+    }
+
+    /** The impact of all groups together. */
+    private ErrorImpact impact() throws Exception {
+        String ids = report().groups().stream().map(Group::id).collect(joining(","));
+        DiagnosisFilter all = DiagnosisFilter.of("", 1000, 1100);
+        return source.ask(traces -> ErrorGroups.impact(traces, all, 10, ids)).orElseThrow();
+    }
+
+    @Test
+    void aWrapperThatQuotesItsCauseIsGroupedByTheCause() throws Exception {
+        String type = "jakarta.servlet.ServletException";
+        String cause = "java.lang.IllegalStateException: no stock";
+        String message = "Request processing failed: " + cause;
+        String stack =
+                "%s: %s\n\tat a.B.c(B.java:1)\nCaused by: %s".formatted(type, message, cause);
+        source.add(1000, 3, throwing(type, message, stack));
+        assertThat(report().groups())
+                .extracting(Group::exceptionType, Group::message, this::tracesOf)
+                .containsExactly(tuple("java.lang.IllegalStateException", "no stock", 3));
+    }
+
+    @Test
+    void impactCountsCustomersApartFromUsersAndListsThem() throws Exception {
+        for (int i = 0; i < 16; i++) {
+            Call request =
+                    server("web", 5)
+                            .with("enduser.id", "u" + i)
+                            .with("user.email", "u" + i / 2)
+                            .with("customer.id", "c" + i % 8);
+            source.add(1000, 1, request.failing("busy"));
+        }
+        ErrorImpact impact = impact();
+        assertThat(impact.text()).contains("; 8 customers", "; 16 users").doesNotContain("8 users");
+        assertThat(impact.fields())
+                .filteredOn(field -> field.key().equals("span.customer.id"))
+                .flatExtracting(ErrorImpact.Field::values)
+                .hasSize(8);
+    }
+
+    @Test
+    void impactOfSeveralGroupsHasAllTheirCallersAndCustomers() throws Exception {
+        for (String caller : List.of("shop", "admin")) {
+            Call failed = server("stock", 1).failing("down for " + caller);
+            Call request = server(caller, 5, client(caller, 1, failed).failing("500"));
+            source.add(1000, caller.length(), request.failing("500").with("tenant.id", caller));
+        }
+        ErrorImpact impact = impact();
+        assertThat(impact.text()).startsWith("9 requests");
+        assertThat(impact.group().roots())
+                .extracting(ErrorReport.Root::service)
+                .containsExactly("admin", "shop");
+        assertThat(tracesOf(impact.group())).isEqualTo(9);
+        assertThat(impact.parts()).extracting(Group::requests).containsExactly(5L, 4L);
+        assertThat(impact.text()).contains("2 tenants");
+    }
+
+    @Test
+    void aGroupCountsTheRootsThatItLeavesOut() throws Exception {
+        for (char name = 'a'; name < 'h'; name++) {
+            Call failed = server("stock", 1).failing("down");
+            source.add(1000, 1, server("web", 5, failed).named("GET /" + name).failing("500"));
+        }
+        assertThat(report().groups().getFirst().omittedRoots()).isEqualTo(2);
+        assertThat(impact().group().roots()).hasSize(7);
+    }
+
+    @Test
+    void impactHasEachDistinctStackTraceWithATrace() throws Exception {
+        for (int i = 0; i < 12; i++) {
+            String frame = i < 3 ? "Cart.Add()" : "Order.Pay()";
+            String message = "no order " + i;
+            source.add(1000 + i, 1, throwing("Null", message, message + "\n   at Shop." + frame));
+        }
+        source.add(1050, 1, throwing("Null", "no order 12", ""));
+        List<ErrorImpact.StackTrace> found = impact().stackTraces();
+        assertThat(found)
+                .extracting(
+                        one -> one.text().lines().toList().getLast().strip(), one -> one.traces())
+                .containsExactly(tuple("at Shop.Order.Pay()", 9), tuple("at Shop.Cart.Add()", 3));
+        String query = "{ trace:id = `%s` && event.exception.stacktrace =~ `(?s).*Cart.*` }";
+        assertThat(source.count(query.formatted(found.getLast().traceID()))).isOne();
     }
 }
