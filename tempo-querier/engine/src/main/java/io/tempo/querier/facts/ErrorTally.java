@@ -27,7 +27,7 @@ public final class ErrorTally {
     private static final int MAX_EXAMPLES = 3;
 
     /**
-     * Besides the newest examples overall, the newest example is kept for up to this many root
+     * Besides the first examples overall, the first example is kept for up to this many root
      * operations.
      */
     private static final int MAX_ROOT_EXAMPLES = 3;
@@ -64,9 +64,15 @@ public final class ErrorTally {
 
     /**
      * One occurrence of the error. {@code startMillis} is in Unix milliseconds, and {@code root} is
-     * the hash of the trace's root operation.
+     * the hash of the trace's root operation. {@code failed} says whether it failed its request.
      */
-    public record Example(TraceId trace, long spanId, long startMillis, String message, int root) {}
+    public record Example(
+            TraceId trace,
+            long spanId,
+            long startMillis,
+            String message,
+            int root,
+            boolean failed) {}
 
     private final TraceCause fields;
     private final Map<Outcome, Count> outcomes = new EnumMap<>(Outcome.class);
@@ -140,7 +146,8 @@ public final class ErrorTally {
                         error.spanId(),
                         error.startMillis(),
                         error.message(),
-                        ListMatchingTraces.hashOf(root.service(), root.operation())));
+                        ListMatchingTraces.hashOf(root.service(), root.operation()),
+                        effectOf(error, trace.outcome()) == Outcome.FAILED));
     }
 
     /**
@@ -172,13 +179,13 @@ public final class ErrorTally {
     }
 
     /**
-     * Adds an example of the error, and drops older ones. It keeps the {@link #MAX_EXAMPLES}
-     * newest. So that the examples show different kinds of requests, it also keeps the newest one
-     * for each of up to {@link #MAX_ROOT_EXAMPLES} root operations.
+     * Adds an example of the error, and keeps the first {@link #MAX_EXAMPLES} in the order of
+     * {@link #examples}. So that the examples show different kinds of requests, it also keeps the
+     * first one for each of up to {@link #MAX_ROOT_EXAMPLES} root operations.
      */
     private void add(Example example) {
         int position = examples.size();
-        while (position > 0 && isNewer(example, examples.get(position - 1))) {
+        while (position > 0 && precedes(example, examples.get(position - 1))) {
             position--;
         }
         examples.add(position, example);
@@ -195,7 +202,10 @@ public final class ErrorTally {
         }
     }
 
-    private static boolean isNewer(Example one, Example other) {
+    private static boolean precedes(Example one, Example other) {
+        if (one.failed != other.failed) {
+            return one.failed;
+        }
         return one.startMillis != other.startMillis
                 ? one.startMillis > other.startMillis
                 : one.trace.compareTo(other.trace) > 0;
@@ -316,8 +326,8 @@ public final class ErrorTally {
     }
 
     /**
-     * Returns examples, the newest first. The first three are the newest of all; later ones belong
-     * to other root operations.
+     * Returns examples: those that failed their request first, and otherwise the newest first. Any
+     * after the third belong to other root operations.
      */
     public List<Example> examples() {
         return Collections.unmodifiableList(examples);
@@ -366,7 +376,8 @@ public final class ErrorTally {
                     .setSpan(example.spanId)
                     .setStartMillis(example.startMillis)
                     .setMessage(example.message)
-                    .setRoot(example.root);
+                    .setRoot(example.root)
+                    .setFailed(example.failed);
         }
         return message.build();
     }
@@ -404,7 +415,8 @@ public final class ErrorTally {
                             example.getSpan(),
                             example.getStartMillis(),
                             example.getMessage(),
-                            example.getRoot()));
+                            example.getRoot(),
+                            example.getFailed()));
         }
         tally.traces = message.getTraces();
         tally.firstEndMillis = message.getFirstEndMillis();

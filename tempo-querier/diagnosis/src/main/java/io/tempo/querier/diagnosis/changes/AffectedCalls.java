@@ -1,15 +1,24 @@
 package io.tempo.querier.diagnosis.changes;
 
+import com.google.common.collect.Maps;
+
+import io.tempo.core.cause.ErrorKey;
+import io.tempo.core.counts.CountHistogram;
+import io.tempo.core.counts.CountKey;
+import io.tempo.core.counts.CountSpec;
 import io.tempo.core.traceql.metrics.Series;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.Operation;
-import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
+import io.tempo.querier.diagnosis.statistics.Occurrences;
+import io.tempo.querier.diagnosis.statistics.Trend;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Describes the slow or failed calls behind a {@link Difference}, and compares them with the calls
@@ -22,8 +31,6 @@ final class AffectedCalls {
      * length of the queried time range.
      */
     private static final int USUAL_TIME = 8;
-
-    private static final double MIN_GROWTH = 2;
 
     private final DiagnosisSession session;
     private final BadCalls calls;
@@ -63,11 +70,12 @@ final class AffectedCalls {
     }
 
     /**
-     * Returns whether a similar share of the calls was already slow or failing before the queried
-     * time range. That takes a scan, so it looks back less far on a busy server, and is false for a
-     * long range.
+     * Returns whether a similar share of the calls was already slow, or had each of their errors,
+     * before the queried time range. That takes a scan, so it looks back less far on a busy server,
+     * and is false for a long range.
      */
-    boolean areUsual(DiagnosisFilter filter) throws InterruptedException {
+    boolean areUsual(ComparedSamples sides) throws InterruptedException {
+        DiagnosisFilter filter = sides.current();
         long step = filter.seconds();
         long back = Math.min(USUAL_TIME, filter.startSeconds() / step) * step;
         while (back > 0
@@ -79,17 +87,46 @@ final class AffectedCalls {
             return false;
         }
         DiagnosisFilter time = filter.during(filter.startSeconds() - back, filter.endSeconds());
-        double[] hit = count(calls.bad(), time.axis(step));
         double[] all = count(calls.all(), time.axis(step));
-        int now = hit.length - 1;
-        // Compare only with the first half of the earlier time, so that an outage that began
-        // shortly before that range does not count as usual.
-        int from = (int) Arrays.stream(all, 0, now).takeWhile(count -> count == 0).count();
-        int to = Math.ceilDiv(from + now, 2);
-        double hitBefore = Arrays.stream(hit, from, to).sum();
-        return hitBefore >= RankSumStatistic.MIN_VALUES
-                && hit[now] * Arrays.stream(all, from, to).sum()
-                        < MIN_GROWTH * hitBefore * all[now];
+        if (!calls.areFailures()) {
+            return compare(count(calls.bad(), time.axis(step)), all).trend() == Trend.USUAL;
+        }
+        CountSpec spec =
+                new CountSpec(
+                        time.startSeconds(),
+                        time.startSeconds() + all.length * step - 1,
+                        step,
+                        Set.of(CountKey.Kind.ERROR));
+        Map<CountKey, CountHistogram> counts = session.sums(spec).of(CountKey.Kind.ERROR);
+        Map<ErrorKey, Occurrences> errors =
+                Maps.toMap(
+                        sides.errors().in(calls.operation()),
+                        error ->
+                                compare(
+                                        counts.getOrDefault(
+                                                        CountKey.of(error), new CountHistogram())
+                                                .bySteps(all.length),
+                                        all));
+        // Indexes merge the rarest errors, of which nothing is then known.
+        return errors.values().stream().allMatch(one -> one.count() > 0)
+                && Occurrences.increased(errors).isEmpty()
+                && errors.values().stream().anyMatch(one -> one.trend() == Trend.USUAL);
+    }
+
+    /**
+     * Compares the last step with only the first half of the earlier calls, so that an outage that
+     * began shortly before does not count as usual.
+     */
+    private static Occurrences compare(double[] affected, double[] all) {
+        int now = all.length - 1;
+        double half = Arrays.stream(all, 0, now).sum() / 2;
+        double calls = 0;
+        double affectedCalls = 0;
+        for (int step = 0; calls < half; step++) {
+            calls += all[step];
+            affectedCalls += affected[step];
+        }
+        return new Occurrences(affected[now], all[now], affectedCalls, calls);
     }
 
     /** Counts the spans that meet a condition in each step, scaled up for sampling. */

@@ -50,7 +50,7 @@ public record BadCalls(Operation operation, long limitMicros) {
                 new Operation(service, operation), Math.round(1000 * Math.max(0, millis)));
     }
 
-    private boolean areFailures() {
+    boolean areFailures() {
         return limitMicros < 0;
     }
 

@@ -338,8 +338,7 @@ public final class Changes {
                 AffectedCalls.of(sides.session(), first).filter(_ -> isExamined);
         // A filter for slow or failed requests also selects operations that are always slow or
         // failing, so check for those.
-        boolean selects = !sides.current().query().equals(sides.baseline().query());
-        boolean usual = selects && calls.isPresent() && calls.get().areUsual(sides.current());
+        boolean usual = sides.isSelection() && calls.isPresent() && calls.get().areUsual(sides);
         DoubleStream deltas = ofOperation.stream().mapToDouble(Difference::deltaMillis);
         CallNode node = first.nodes().getFirst();
         Operation operation = first.operation();

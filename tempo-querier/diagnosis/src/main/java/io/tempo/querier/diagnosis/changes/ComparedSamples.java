@@ -15,6 +15,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -26,9 +28,14 @@ record ComparedSamples(
         DiagnosisSession session,
         SampledRequests now,
         SampledRequests before,
-        CountedCalls counts) {
+        CountedCalls counts,
+        ComparedErrors errors) {
     /** What must be counted for both the current traces and the baseline. */
     static final List<Kind> KINDS = List.of(Kind.TRACE, Kind.REQUEST, Kind.ERROR);
+
+    /** Matches a condition on the version in a query's canonical text. */
+    private static final Pattern VERSION =
+            Pattern.compile("service\\.version \\S+ (`[^`]*`|\"[^\"]*\"|\\S+)");
 
     /** Draws a sample of the current traces and one of the baseline traces. */
     static ComparedSamples of(FilteredTraces current, FilteredTraces baseline)
@@ -37,7 +44,12 @@ record ComparedSamples(
         Set<Long> changed = changedErrors(current, baseline);
         SampledRequests now = SampledRequests.of(current, changed);
         SampledRequests before = SampledRequests.of(baseline, changed).without(now);
-        return new ComparedSamples(current.session(), now, before, new CountedCalls(now, before));
+        return new ComparedSamples(
+                current.session(),
+                now,
+                before,
+                new CountedCalls(now, before),
+                new ComparedErrors(current, baseline));
     }
 
     /**
@@ -69,6 +81,22 @@ record ComparedSamples(
                                 .thenComparing(one -> one))
                 .limit(ReadBudget.CHANGED_ERRORS)
                 .collect(Collectors.toSet());
+    }
+
+    /**
+     * Returns whether the current traces are picked out of their time by a filter other than a
+     * version. They may then always have differed from the rest, whereas what sets a version apart
+     * came with its release, however long ago that was.
+     */
+    boolean isSelection() {
+        String query = current().query();
+        Set<String> versions =
+                Sets.symmetricDifference(versionsIn(query), versionsIn(baseline().query()));
+        return !query.equals(baseline().query()) && versions.isEmpty();
+    }
+
+    private static Set<String> versionsIn(String query) {
+        return VERSION.matcher(query).results().map(MatchResult::group).collect(Collectors.toSet());
     }
 
     DiagnosisFilter current() {

@@ -3,12 +3,16 @@ package io.tempo.querier.diagnosis.changes;
 import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
 
+import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
+import io.tempo.querier.diagnosis.statistics.Occurrences;
 import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
 import io.tempo.querier.facts.ReportNumbers;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Describes and ranks the finding that an operation fails more or less often than in the baseline.
@@ -35,10 +39,31 @@ final class ErrorChange {
      * from {@link OperationNodes#pooled}.
      */
     static Optional<Difference> of(OperationNodes operation, ComparedSamples sides) {
-        return ErrorShares.of(operation, sides).map(ErrorChange::difference);
+        Map<ErrorKey, Occurrences> increased = sides.errors().increasedIn(operation);
+        Predicate<NodeCalls> hasIncreased =
+                calls -> ComparedErrors.beganIn(calls, increased.keySet());
+        return ErrorShares.of(operation, sides)
+                .map(shares -> difference(shares, hasIncreased, ""))
+                .or(
+                        () ->
+                                increased.values().stream()
+                                        .reduce(Occurrences::plus)
+                                        .flatMap(
+                                                counts ->
+                                                        ErrorShares.ofSome(
+                                                                operation, counts, hasIncreased))
+                                        .map(
+                                                shares ->
+                                                        difference(
+                                                                shares,
+                                                                hasIncreased,
+                                                                increased.size() == 1
+                                                                        ? " with this error"
+                                                                        : " with these errors")));
     }
 
-    private static Difference difference(ErrorShares shares) {
+    private static Difference difference(
+            ErrorShares shares, Predicate<NodeCalls> hasIncreased, String suffix) {
         OperationNodes nodes = shares.nodes();
         double before = shares.before();
         double after = shares.after();
@@ -48,6 +73,10 @@ final class ErrorChange {
                         .filter(calls -> calls.isOrigin() == more)
                         .filter(calls -> !shares.harm() || calls.mayHarm() == more)
                         .toList();
+        if (more && changed.stream().anyMatch(hasIncreased)) {
+            // The example must not show an error that the operation has always had.
+            changed = changed.stream().filter(hasIncreased).toList();
+        }
         // If an operation both refuses and fails requests, take the example from the failures.
         List<NodeCalls> unrefused = changed.stream().filter(calls -> !isRefused(calls)).toList();
         int refused = changed.size() - unrefused.size();
@@ -71,7 +100,8 @@ final class ErrorChange {
                         + example.filter(NodeCalls::isOrigin)
                                 .map(ErrorChange::verb)
                                 .orElse(" failed")
-                        + (hasBoth ? " or refused" : ""),
+                        + (hasBoth ? " or refused" : "")
+                        + suffix,
                 before,
                 after,
                 0,

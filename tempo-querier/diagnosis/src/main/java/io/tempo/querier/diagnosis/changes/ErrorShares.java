@@ -5,6 +5,7 @@ import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
 
 import io.tempo.querier.diagnosis.changes.CountedCalls.Both;
 import io.tempo.querier.diagnosis.changes.CountedCalls.Calls;
+import io.tempo.querier.diagnosis.statistics.Occurrences;
 import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
 import io.tempo.querier.facts.ReportNumbers;
 
@@ -96,6 +97,30 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
                                 .filter(one -> one.matter() && one.isConfirmed(operation, counted)),
                         sampled.filter(ErrorShares::isConfirmed));
         return changes.stream().flatMap(Optional::stream).filter(isOwn).findFirst();
+    }
+
+    /**
+     * Returns the shares of some errors that have increased, which the operation's usual errors may
+     * hide in the sum. It is empty if they only replace other errors, or if the mix of requests
+     * explains them.
+     *
+     * @param hasOne tests sampled calls for these errors
+     */
+    static Optional<ErrorShares> ofSome(
+            OperationNodes operation, Occurrences counts, Predicate<NodeCalls> hasOne) {
+        OperationNodes nodes =
+                operation.where(node -> node.isOnBothSides(RankSumStatistic.MIN_VALUES));
+        double before = counts.baselineCount() / counts.baselineRequests();
+        double after = Math.min(1, counts.count() / counts.requests());
+        double sampled = share(nodes, CURRENT, hasOne);
+        ErrorShares all = inSamples(nodes);
+        if (sampled - share(nodes, BASELINE, hasOne) <= (after - before) / 4
+                || all.after - all.before <= (after - before) / 4) {
+            return Optional.empty();
+        }
+        double harmful = share(nodes, CURRENT, hasOne.and(NodeCalls::mayHarm)) / sampled;
+        return Optional.of(new ErrorShares(nodes, before, after, (after - before) * harmful))
+                .filter(ErrorShares::matter);
     }
 
     /**

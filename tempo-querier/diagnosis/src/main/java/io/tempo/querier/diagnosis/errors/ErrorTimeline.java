@@ -7,7 +7,8 @@ import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
-import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
+import io.tempo.querier.diagnosis.statistics.Occurrences;
+import io.tempo.querier.diagnosis.statistics.Trend;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.ErrorCounts;
 
@@ -22,13 +23,8 @@ import java.util.Set;
  */
 final class ErrorTimeline {
 
-    /**
-     * An error is new if the probability of not seeing it earlier by chance is below
-     * e<sup>-7</sup>, about 0.1%.
-     */
-    private static final double SURPRISE = 7;
-
-    private static final double MIN_GROWTH = 2;
+    /** A growing error has peaked if its rate has fallen by this factor. */
+    private static final double MIN_DECLINE = 2;
 
     /** The last tenth of the requests shows whether an error is still going on. */
     private static final int LAST_PART = 10;
@@ -149,7 +145,7 @@ final class ErrorTimeline {
             lastErrors += counts[step];
         }
         double expected = Arrays.stream(counts).sum() * lastRequests / all;
-        return trend.equals("growing") && expected >= 1 && lastErrors < expected / MIN_GROWTH
+        return trend.equals("growing") && expected >= 1 && lastErrors < expected / MIN_DECLINE
                 ? "peaked"
                 : trend;
     }
@@ -165,13 +161,8 @@ final class ErrorTimeline {
             return "growing";
         }
         double stored = Arrays.stream(counts).sum();
-        double traffic = since / (quiet + earlierRequests);
-        return stored >= MIN_GROWTH * traffic * earlier
-                        && stored >= RankSumStatistic.MIN_EVENTS
-                        && RankSumStatistic.growth(stored, earlier, traffic)
-                                >= RankSumStatistic.significant(1)
-                ? "growing"
-                : "";
+        Trend trend = new Occurrences(stored, since, earlier, quiet + earlierRequests).trend();
+        return trend == Trend.GROWING ? "growing" : "";
     }
 
     /**
@@ -186,6 +177,6 @@ final class ErrorTimeline {
             after += requests[++last];
         }
         double seen = Arrays.stream(counts, first, last + 1).sum();
-        return seen * Math.log1p(quiet / Math.max(1, after)) >= SURPRISE;
+        return new Occurrences(seen, after, 0, quiet).trend() == Trend.NEW;
     }
 }

@@ -15,8 +15,10 @@ import io.tempo.querier.diagnosis.incident.series.Share;
 import io.tempo.querier.diagnosis.incident.series.Signal;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
+import io.tempo.querier.diagnosis.statistics.Occurrences;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -235,52 +237,100 @@ final class AnomalyDetector {
     }
 
     private void addErrorsOf(SeriesKey subject, List<SeriesKey> keys) {
+        for (ChangePointSearch.Run run : runsOf(subject, keys)) {
+            if (subject.error().isEmpty() && ChangePointSearch.isKnown(run.usual())) {
+                addIncreased(subject, keys, run);
+            } else {
+                add(subject, keys, run);
+            }
+        }
+    }
+
+    /**
+     * Searches a sum again with only the errors that have increased, since the others would blur
+     * its times and be blamed for it. A single error has an anomaly of its own.
+     */
+    private void addIncreased(SeriesKey subject, List<SeriesKey> keys, ChangePointSearch.Run run) {
+        Map<String, Occurrences> errors = new HashMap<>();
+        Multimaps.asMap(Multimaps.index(keys, SeriesKey::error))
+                .forEach(
+                        (error, own) ->
+                                errors.put(
+                                        error,
+                                        signalOf(subject, own)
+                                                .occurrences(
+                                                        run.usual().end(), run.from(), run.to())));
+        Set<String> increased = Occurrences.increased(errors);
+        if (increased.size() > 1) {
+            List<SeriesKey> own =
+                    keys.stream().filter(key -> increased.contains(key.error())).toList();
+            runsOf(subject, own).stream()
+                    .filter(one -> one.from() < run.to() && run.from() < one.to())
+                    .forEach(one -> add(subject, own, one));
+        }
+    }
+
+    private ErrorSignal signalOf(SeriesKey subject, List<SeriesKey> keys) {
+        return new ErrorSignal(keys, series.sum(keys), series.requestsTo(subject));
+    }
+
+    private List<ChangePointSearch.Run> runsOf(SeriesKey subject, List<SeriesKey> keys) {
         TimeSeries errors = series.sum(keys);
         RequestSums ever = errors.between(0, series.grid().steps());
         if (ever.stored() < LEAST_REQUESTS && ever.storedMillis() < LONG_MILLIS) {
-            return;
+            return List.of();
         }
         Signal signal = new ErrorSignal(keys, errors, series.requestsTo(subject));
-        TimeSeries failures =
-                series.sum(
-                        keys.stream()
-                                .filter(key -> key.kind() == SeriesKey.Kind.FAILURES)
-                                .toList());
-        for (ChangePointSearch.Run run :
-                ChangePointSearch.in(signal, series.grid(), LONG_MILLIS, List.of())) {
-            boolean fails =
-                    failures.stored(run.from(), run.to())
-                            >= FAILING_SHARE * errors.stored(run.from(), run.to());
-            Share inside = Share.of(run.usual().limits(), run.from(), run.to());
-            RequestSums bad = inside.bad();
-            boolean isHarmful =
-                    fails
-                            ? (bad.stored() >= LEAST_REQUESTS || bad.storedMillis() >= LONG_MILLIS)
-                                    && (inside.value() >= FAILED_SHARE
-                                            || bad.stored() >= MANY_FAILURES)
-                            : bad.stored() >= LEAST_OTHER_ERRORS
-                                    && inside.value() >= OTHER_ERROR_SHARE
-                                    && ChangePointSearch.isKnown(run.usual());
-            // The anomaly covers its first and last time step only in part, so the steps between
-            // them may show its error rate better.
-            Share inner = Share.of(run.usual().limits(), run.from() + 1, run.to() - 1);
-            boolean isClearer =
-                    inner.bad().stored() >= LEAST_REQUESTS && inner.value() > inside.value();
-            ErrorAnomaly anomaly =
-                    new ErrorAnomaly(
-                            subject.error().isEmpty() ? withMainPeer(subject, keys, run) : subject,
-                            periodOf(run),
-                            run.usual().limits().buckets(),
-                            isHarmful,
-                            fails,
-                            bad.requests() - run.usual().share() * inside.all().requests(),
-                            new Share(run.usual().all(), run.usual().bad()),
-                            isClearer ? inner : inside);
-            found.add(anomaly);
-            if (fails && isHarmful && inside.value() >= Baseline.DISTORTING_SHARE) {
-                outages.add(anomaly);
-            }
+        return ChangePointSearch.in(signal, series.grid(), LONG_MILLIS, List.of());
+    }
+
+    private void add(SeriesKey subject, List<SeriesKey> keys, ChangePointSearch.Run run) {
+        Baseline failures =
+                Baseline.before(
+                        run.usual().end(),
+                        signalOf(
+                                subject,
+                                keys.stream()
+                                        .filter(key -> key.kind() == SeriesKey.Kind.FAILURES)
+                                        .toList()));
+        boolean fails = extraIn(run, failures) >= FAILING_SHARE * extraIn(run, run.usual());
+        Share any = Share.of(run.usual().limits(), run.from(), run.to());
+        RequestSums bad = any.bad();
+        boolean isHarmful =
+                fails
+                        ? (bad.stored() >= LEAST_REQUESTS || bad.storedMillis() >= LONG_MILLIS)
+                                && (any.value() >= FAILED_SHARE || bad.stored() >= MANY_FAILURES)
+                        : bad.stored() >= LEAST_OTHER_ERRORS
+                                && any.value() >= OTHER_ERROR_SHARE
+                                && ChangePointSearch.isKnown(run.usual());
+        // Handled errors help to find failures, but are not counted as failures.
+        Baseline usual = fails ? failures : run.usual();
+        Share inside = Share.of(usual.limits(), run.from(), run.to());
+        // The anomaly covers its first and last time step only in part, so the steps between them
+        // may show its error rate better.
+        Share inner = Share.of(usual.limits(), run.from() + 1, run.to() - 1);
+        boolean isClearer =
+                inner.bad().stored() >= LEAST_REQUESTS && inner.value() > inside.value();
+        ErrorAnomaly anomaly =
+                new ErrorAnomaly(
+                        subject.error().isEmpty() ? withMainPeer(subject, keys, run) : subject,
+                        periodOf(run),
+                        usual.limits().buckets(),
+                        isHarmful,
+                        fails,
+                        extraIn(run, usual),
+                        new Share(usual.all(), usual.bad()),
+                        isClearer ? inner : inside);
+        found.add(anomaly);
+        if (fails && isHarmful && any.value() >= Baseline.DISTORTING_SHARE) {
+            outages.add(anomaly);
         }
+    }
+
+    /** Returns the requests with errors in a run beyond those that a baseline predicts. */
+    private static double extraIn(ChangePointSearch.Run run, Baseline usual) {
+        Share inside = Share.of(usual.limits(), run.from(), run.to());
+        return inside.bad().requests() - usual.share() * inside.all().requests();
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.tempo.querier.diagnosis.incident;
 
+import static io.tempo.querier.diagnosis.statistics.Occurrences.divergence;
+
 import io.tempo.core.index.facts.RouteSeries;
 import io.tempo.querier.diagnosis.incident.series.Baseline;
 import io.tempo.querier.diagnosis.incident.series.Period;
@@ -8,6 +10,7 @@ import io.tempo.querier.diagnosis.incident.series.Share;
 import io.tempo.querier.diagnosis.incident.series.Signal;
 import io.tempo.querier.diagnosis.incident.series.StepCounts;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.statistics.Occurrences;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -286,13 +289,11 @@ final class ChangePointSearch {
      */
     private static boolean isBad(Baseline usual, int from, int to) {
         double bad = usual.limits().bad(from, to).requests();
-        double least = isKnown(usual) ? leastBadShare(usual.share()) : MOST;
-        return bad > 0 && bad >= least * usual.limits().all(from, to).requests();
-    }
-
-    /** Returns the share of bad requests that is much higher than a usual one; 2 if none is. */
-    static double leastBadShare(double usual) {
-        return usual >= MOST ? 2 : Math.min(FACTOR * usual, (1 + usual) / 2);
+        double share = usual.share();
+        double least = isKnown(usual) ? Math.min(FACTOR * share, (1 + share) / 2) : MOST;
+        return bad > 0
+                && (share < MOST || !isKnown(usual))
+                && bad >= least * usual.limits().all(from, to).requests();
     }
 
     private Run growFrom(int start, Baseline usual) {
@@ -363,8 +364,9 @@ final class ChangePointSearch {
     }
 
     /**
-     * Returns the {@link #divergence} of the stored requests, since those inferred from sampling
-     * weights are no evidence. A sampler may keep more of the bad requests than of the others.
+     * Returns the {@link Occurrences#divergence} of the stored requests, since those inferred from
+     * sampling weights are no evidence. A sampler may keep more of the bad requests than of the
+     * others.
      *
      * @param usual tells how the others are sampled if none of them is stored
      */
@@ -379,16 +381,6 @@ final class ChangePointSearch {
                 ofBad == ofGood
                         ? expected
                         : expected * ofBad / (expected * ofBad + (1 - expected) * ofGood));
-    }
-
-    /**
-     * Returns the log-likelihood ratio of the observed share of failed or slow requests against the
-     * expected share.
-     */
-    static double divergence(double bad, double all, double expected) {
-        double good = Math.max(0, all - bad);
-        return (bad == 0 ? 0 : bad * Math.log(bad / (all * expected)))
-                + (good == 0 ? 0 : good * Math.log(good / (all * (1 - expected))));
     }
 
     /**

@@ -133,7 +133,7 @@ final class ErrorClaims {
         return false;
     }
 
-    /** Returns the IDs of all errors that the incident's anomalies count, even as usual ones. */
+    /** Returns the IDs of all errors that the incident's anomalies count. */
     Set<String> evidence() {
         return confirmedAnomalies().stream()
                 .flatMap(anomaly -> errorsOf(anomaly).stream())
@@ -188,20 +188,14 @@ final class ErrorClaims {
                 .forEach(error -> add(claims, error, Claim.POOLED));
     }
 
-    /**
-     * Adds further errors of a sum while its increase is unexplained: first the unusual ones, then
-     * all. So the errors that a service always has do not count in its incidents.
-     */
+    /** Adds the other errors of a sum if the known ones do not explain its increase. */
     private void addUnexplained(Map<String, Claim> claims, Anomaly sum) {
         Set<String> known = incident.fault().errorsWithin(sum);
         Predicate<String> isKnown = error -> known.contains(error) || claims.containsKey(error);
-        for (boolean onlyUnusual : List.of(true, false)) {
-            if (!rates.explain(isKnown, sum)) {
-                errorsOf(sum).stream()
-                        .filter(error -> !isKnown.test(error.id()))
-                        .filter(error -> !onlyUnusual || !rates.isUsual(error.id(), sum))
-                        .forEach(error -> add(claims, error, Claim.UNEXPLAINED));
-            }
+        if (!rates.explain(isKnown, sum)) {
+            errorsOf(sum).stream()
+                    .filter(error -> !isKnown.test(error.id()))
+                    .forEach(error -> add(claims, error, Claim.UNEXPLAINED));
         }
     }
 

@@ -70,7 +70,7 @@ final class ErrorDescriber {
                         detected.fault().inOneRoute(cause, ErrorAnomaly.class),
                         delay.map(this::timeoutTitle)
                                 .orElseGet(() -> wording.errors(cause, first, message)),
-                        harmOf(own, affected),
+                        harmOf(own, affected, cause),
                         new IncidentReport.Cause(first.id(), first.exceptionType(), message),
                         spansOf(first, cause, withAttributes),
                         affected));
@@ -98,24 +98,27 @@ final class ErrorDescriber {
                 .reduce(caused, Math::max);
     }
 
-    private String harmOf(List<ErrorReport.Group> own, Findings.Requests affected) {
+    /** Returns the failed requests; 0 if the incident is about errors that mostly fail none. */
+    private static long failedOf(List<ErrorReport.Group> own, ErrorAnomaly cause) {
+        long failed = own.stream().mapToLong(ErrorReport.Group::failed).sum();
+        return cause.fails() || 2 * failed > countOf(own, cause) ? failed : 0;
+    }
+
+    private String harmOf(
+            List<ErrorReport.Group> own, Findings.Requests affected, ErrorAnomaly cause) {
         if (own.isEmpty()) {
             return "its requests count in another incident of this time";
         }
-        long failed = own.stream().mapToLong(ErrorReport.Group::failed).sum();
-        boolean mostFailed = 2 * failed > affected.count();
-        return wording.harm(
-                mostFailed ? "failed" : "had the error",
-                mostFailed ? failed : affected.count(),
-                affected.isEstimate(),
-                affected.routes());
+        String outcome = failedOf(own, cause) > 0 ? "failed" : "had the error";
+        return wording.harm(outcome, affected.count(), affected.isEstimate(), affected.routes());
     }
 
     private Findings.Requests requestsOf(
             List<ErrorReport.Group> own, List<ErrorReport.Group> shown, ErrorAnomaly cause)
             throws InterruptedException {
+        long failed = failedOf(own, cause);
         return new Findings.Requests(
-                countOf(own, cause),
+                failed > 0 ? failed : countOf(own, cause),
                 own.stream().anyMatch(ErrorReport.Group::estimated) || assignment().isUncertain(),
                 Findings.mostFirst(own.stream().flatMap(group -> group.roots().stream())),
                 shown.stream().mapToLong(ErrorReport.Group::firstUnixMs).min().orElseThrow(),

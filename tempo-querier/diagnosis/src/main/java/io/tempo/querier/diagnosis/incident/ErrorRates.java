@@ -5,9 +5,11 @@ import com.google.common.collect.Multimaps;
 import com.google.common.math.Quantiles;
 
 import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.querier.diagnosis.incident.series.ErrorSignal;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
+import io.tempo.querier.diagnosis.statistics.Trend;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -96,15 +98,9 @@ final class ErrorRates {
 
     private boolean isUsual(TimeSeries errors, Anomaly anomaly) {
         TimeSeries requests = series.requestsTo(anomaly.subject().ofAllRoutes());
-        int from = anomaly.from();
-        double before = errors.between(from - TimeGrid.USUAL, from).requests();
-        double requestsBefore = requests.between(from - TimeGrid.USUAL, from).requests();
-        if (before == 0 || requestsBefore < ChangePointSearch.LEAST_USUAL_REQUESTS) {
-            return false;
-        }
-        return errors.between(from, anomaly.to()).requests()
-                < ChangePointSearch.leastBadShare(before / requestsBefore)
-                        * requests.between(from, anomaly.to()).requests();
+        ErrorSignal signal = new ErrorSignal(List.of(), errors, requests);
+        return signal.occurrences(anomaly.from(), anomaly.from(), anomaly.to()).trend()
+                == Trend.USUAL;
     }
 
     /** Returns one key, without a route, for each error that is unusual in a pool's time. */

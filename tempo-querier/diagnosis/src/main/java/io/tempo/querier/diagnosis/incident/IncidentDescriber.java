@@ -5,7 +5,10 @@ import io.tempo.core.names.MessageNormalizer;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
 import io.tempo.querier.diagnosis.incident.Incidents.Detail;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
+import io.tempo.querier.diagnosis.incident.series.RequestSums;
+import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
+import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.ReportNumbers;
 
@@ -166,7 +169,7 @@ final class IncidentDescriber {
                                                 || !anomaly.subject()
                                                         .service()
                                                         .equals(cause.subject().service()))
-                        .filter(anomaly -> !mayWaitToRetry(anomaly, cause))
+                        .filter(anomaly -> !waitsToRetry(anomaly))
                         .toList();
         Set<CallGraph.Node> told = new HashSet<>(List.of(fault.graph().suspectOf(cause.subject())));
         for (Anomaly anomaly : others) {
@@ -184,8 +187,29 @@ final class IncidentDescriber {
         return List.copyOf(lines);
     }
 
-    /** The pause before a failed call is repeated has no span, and so looks like slow code. */
-    private static boolean mayWaitToRetry(Anomaly anomaly, Anomaly cause) {
-        return cause instanceof ErrorAnomaly && anomaly.subject().kind() == SeriesKey.Kind.OWN_CODE;
+    /**
+     * The pause before a failed call is repeated has no span, and so looks like slow code. Most of
+     * the slow requests must then have made a further call.
+     */
+    private boolean waitsToRetry(Anomaly anomaly) {
+        SeriesKey subject = anomaly.subject();
+        if (!(detected.cause() instanceof ErrorAnomaly && anomaly instanceof DelayAnomaly delay)
+                || subject.kind() != SeriesKey.Kind.OWN_CODE) {
+            return false;
+        }
+        SeriesSet series = detected.series();
+        double furtherCalls = 0;
+        for (SeriesKey key :
+                series.keysOf(
+                        subject.service(),
+                        one ->
+                                one.kind() == SeriesKey.Kind.CALLS
+                                        && series.isInRoute(one, subject.route()))) {
+            TimeSeries calls = series.sum(List.of(key));
+            RequestSums inside = calls.between(delay.from(), delay.to());
+            double usual = calls.between(delay.from() - TimeGrid.USUAL, delay.from()).meanCalls();
+            furtherCalls += inside.calls() - inside.requests() * Math.max(1, usual);
+        }
+        return 2 * furtherCalls >= delay.slow().requests();
     }
 }

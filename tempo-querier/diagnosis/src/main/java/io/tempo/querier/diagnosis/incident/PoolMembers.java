@@ -3,6 +3,7 @@ package io.tempo.querier.diagnosis.incident;
 import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
+import io.tempo.querier.diagnosis.statistics.Occurrences;
 
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
@@ -108,8 +109,6 @@ final class PoolMembers {
         double inside = errors.stored(from, to);
         double total = errors.stored(pool.from(), pool.to());
         double expected = all.stored(from, to) / all.stored(pool.from(), pool.to());
-        return inside <= expected * total
-                ? 0
-                : ChangePointSearch.divergence(inside, total, expected);
+        return inside <= expected * total ? 0 : Occurrences.divergence(inside, total, expected);
     }
 }

@@ -2,6 +2,7 @@ package io.tempo.querier.diagnosis.incident;
 
 import io.tempo.querier.diagnosis.incident.series.Baseline;
 import io.tempo.querier.diagnosis.incident.series.Signal;
+import io.tempo.querier.diagnosis.statistics.Occurrences;
 
 import java.util.List;
 
@@ -50,8 +51,8 @@ final class RouteMix {
             predicted += all * badBefore / allBefore;
             ratio +=
                     Math.signum(bad - all * share)
-                            * (ChangePointSearch.divergence(bad, all, share)
-                                    + ChangePointSearch.divergence(badBefore, allBefore, share));
+                            * (Occurrences.divergence(bad, all, share)
+                                    + Occurrences.divergence(badBefore, allBefore, share));
             excess += bad - all * share;
             variance += all * allBefore * share * (1 - share) / (total - 1);
         }

@@ -357,19 +357,26 @@ final class SeverityRules {
                     bucket);
         }
 
-        /** Returns the series to compare with: for errors, those with any error of their kind. */
+        /**
+         * Returns the series to compare with: for errors, those with any error of their kind,
+         * except the usual ones, which would hide a new error.
+         */
         private Map<SeriesKey, Integer> comparable(SeriesSet series) {
             Map<SeriesKey, Integer> buckets = new HashMap<>(anomaly.buckets());
             if (anomaly instanceof ErrorAnomaly errors) {
+                ErrorRates rates = new ErrorRates(incident.series());
                 String route = errors.subject().route();
                 SeriesKey.Kind kind =
                         errors.fails() ? SeriesKey.Kind.FAILURES : SeriesKey.Kind.OTHER_ERRORS;
-                series.keysOf(
+                series
+                        .keysOf(
                                 errors.subject().service(),
                                 key ->
                                         key.kind() == kind
                                                 && key.isProbe() == errors.subject().isProbe()
                                                 && series.isInRoute(key, route))
+                        .stream()
+                        .filter(key -> !rates.isUsual(key.error(), anomaly))
                         .forEach(key -> buckets.put(key, 0));
             }
             return buckets;

@@ -380,6 +380,28 @@ class FailedRequestsProperties {
         assertThat(traffic.critical()).hasSize(3);
     }
 
+    @Example
+    void slowCodeIsAConsequenceUnlessItWaitsToRetry() throws Exception {
+        Call attempt = client("web", 1, server("cart", 5).failing("busy")).failing("500");
+        Call slow = server("web", 900, attempt).failing("500");
+        Call retrying = server("web", 900, attempt, attempt).failing("500");
+        for (Call request : List.of(slow, retrying)) {
+            Call healthy = server("web", 5, client("web", 1, server("cart", 5)));
+            List<Incident> found =
+                    new FailingTraffic(random)
+                            .add(
+                                    1200,
+                                    2,
+                                    new Planted(720, 1020, 0.4, _ -> request),
+                                    new Planted(0, 1200, 1, _ -> healthy))
+                            .incidents("");
+            assertThat(found).hasSize(1);
+            assertThat(found.getFirst().consequences())
+                    .filteredOn(line -> line.startsWith("web is slow in its own code"))
+                    .hasSize(request.equals(slow) ? 1 : 0);
+        }
+    }
+
     private static Call in(String route, String message) {
         return request(server("cart", 5).named(route).failing(message));
     }

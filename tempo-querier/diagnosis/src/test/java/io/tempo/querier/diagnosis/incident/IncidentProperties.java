@@ -750,7 +750,8 @@ class IncidentProperties {
         }
         Incident incident = Iterables.getOnlyElement(inTwentyMinutes(source));
         assertThat(incident.description().harm()).startsWith("60 requests failed");
-        assertThat(incident.impact().requests()).isEqualTo(100);
+        assertThat(incident.impact().requests()).isEqualTo(60);
+        assertThat(incident.impact().inside()).isEqualTo(0.6);
     }
 
     @Example

@@ -4,6 +4,7 @@ import com.google.common.collect.Maps;
 
 import io.tempo.core.config.Limits;
 import io.tempo.core.index.facts.SeriesKey;
+import io.tempo.querier.diagnosis.statistics.Occurrences;
 
 import java.util.List;
 import java.util.Map;
@@ -51,5 +52,16 @@ public record ErrorSignal(List<SeriesKey> keys, TimeSeries errors, TimeSeries re
     @Override
     public Map<SeriesKey, Integer> buckets() {
         return Maps.toMap(keys, _ -> 0);
+    }
+
+    /** Compares the errors of some steps with the hour that ends before {@code baselineEnd}. */
+    public Occurrences occurrences(int baselineEnd, int from, int to) {
+        Baseline usual = Baseline.before(baselineEnd, this);
+        return new Occurrences(
+                bad(from, to).requests(),
+                all(from, to).requests(),
+                usual.bad().requests(),
+                usual.all().requests(),
+                bad(from, to).plus(usual.bad()).storedShare());
     }
 }
