@@ -176,7 +176,7 @@ groups:
           max by (tenant, cause) (tempodb_retention_held_blocks) > 0
         labels: {severity: critical}
         annotations:
-          summary: "Retention is about to delete {{ $value }} blocks of tenant {{ $labels.tenant }}"
+          summary: "Retention is about to delete traces in {{ $value }} blocks of tenant {{ $labels.tenant }}"
       - alert: TempoRetentionFailing
         expr: >-
           increase(tempodb_retention_errors_total[90m]) > 0

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /** Reads metrics by name, without visiting the registry's other meters. Thread-safe. */
 final class MeterValues {
@@ -63,6 +64,16 @@ final class MeterValues {
             max = (Double.isNaN(max) || value > max) ? value : max;
         }
         return max;
+    }
+
+    /** The values of a label in the series that are above 0, separated by commas. */
+    String labelsOfPositive(String name, String label) {
+        return series(name).stream()
+                .filter(meter -> value(meter) > 0)
+                .map(meter -> String.valueOf(meter.getId().getTag(label)))
+                .distinct()
+                .sorted()
+                .collect(Collectors.joining(", "));
     }
 
     /** The value of a gauge or counter, or the count of a timer. */

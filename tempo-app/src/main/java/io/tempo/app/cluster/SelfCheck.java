@@ -56,12 +56,12 @@ public final class SelfCheck {
                             Kind.LOST_SPANS,
                             "tempo_block_builder_records_dropped_total",
                             "%d Kafka records were deleted, lost or unreadable before they reached"
-                                + " a block"),
+                                    + " a block"),
                     new Loss(
                             Kind.LOST_SPANS,
                             "tempo_block_builder_recreated_partitions_total",
                             "the topic was recreated, with %d partitions that had been read"
-                                + " before"),
+                                    + " before"),
                     // The block-builder misses this loss if it is down. Records that a live-store
                     // finds deleted may be in blocks.
                     new Loss(
@@ -73,7 +73,7 @@ public final class SelfCheck {
                             Kind.LOST_SPANS,
                             "tempo_distributor_records_dropped_total",
                             "%d Kafka records were deleted or lost before the Kafka receiver stored"
-                                + " them"),
+                                    + " them"),
                     new Loss(
                             Kind.LOST_SPANS,
                             "tempo_live_store_wal_damages_total",
@@ -383,10 +383,15 @@ public final class SelfCheck {
         if (held > 0) {
             found.put(
                     Kind.PENDING_DELETION,
-                    Quantity.count(held, "block")
-                            + " within "
-                            + Problem.time(
-                                    (long) meters.max("tempodb_retention_held_remaining_seconds")));
+                    "within %s, from %s of tenant %s"
+                            .formatted(
+                                    Problem.time(
+                                            (long)
+                                                    meters.max(
+                                                            "tempodb_retention_held_remaining_seconds")),
+                                    Quantity.count(held, "block"),
+                                    meters.labelsOfPositive(
+                                            "tempodb_retention_held_blocks", "tenant")));
         }
     }
 

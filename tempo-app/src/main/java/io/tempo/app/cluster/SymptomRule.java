@@ -29,8 +29,9 @@ record SymptomRule(Kind kind, long seconds, String cause, String effect, String 
                     new SymptomRule(
                             Kind.PENDING_DELETION,
                             0,
-                            "Retention is about to delete many blocks, on %s",
-                            "Their traces are hidden, and will be gone for good.",
+                            "Retention on %s is about to delete many traces",
+                            "These traces will be gone for good. Those of expired blocks are hidden"
+                                + " already.",
                             "If the change of the retention or the clock is a mistake, undo it now"
                                     + " (docs/retention.md)."),
                     new SymptomRule(

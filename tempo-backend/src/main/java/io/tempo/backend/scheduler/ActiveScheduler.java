@@ -577,6 +577,10 @@ final class ActiveScheduler {
         context.metrics().watch(stateStore.state(), context.blocks().tenants(), now);
         for (TenantId tenant : context.blocks().tenants()) {
             context.metrics().unmerged(tenant, merges.unmergedAge(tenant));
+            synchronized (jobLock) {
+                context.metrics()
+                        .outstanding(tenant, merges.mergeable(tenant, stateStore.state()).size());
+            }
         }
     }
 

@@ -243,9 +243,7 @@ final class MergeQueue {
         Set<UUID> busy = state.busy();
         List<Offer> offers = new ArrayList<>();
         for (TenantId tenant : context.blocks().tenants()) {
-            Offer offer = offer(tenant, excluded, busy, state.retention().since());
-            context.metrics().outstanding(tenant, offer.inputs());
-            offers.add(offer);
+            offers.add(offer(tenant, excluded, busy, state.retention().since()));
         }
         offers.sort(Comparator.comparingInt(Offer::urgency).reversed());
         for (int i = 0; i < context.settings().maxJobsPerTenant(); i++) {

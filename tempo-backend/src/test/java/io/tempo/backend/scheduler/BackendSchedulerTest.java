@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.linecorp.armeria.server.Server;
 
+import io.micrometer.core.instrument.Gauge;
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.JobSource;
@@ -194,6 +195,21 @@ class BackendSchedulerTest {
                 .singleElement()
                 .asString()
                 .contains("2 jobs on block " + damaged.blockId());
+    }
+
+    @Test
+    void theBacklogIsMeasuredWithoutWorkers() throws IOException {
+        for (int trace = 1; trace <= 4; trace++) {
+            world.block(trace);
+        }
+        process.poller.poll();
+        process.turn();
+        Gauge backlog = process.metrics.get("tempodb_compaction_outstanding_blocks").gauge();
+        assertThat(backlog.value()).isEqualTo(4);
+
+        process.workAll();
+        process.turn();
+        assertThat(backlog.value()).isZero();
     }
 
     @Test

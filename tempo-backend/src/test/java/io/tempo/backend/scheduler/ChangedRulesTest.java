@@ -50,10 +50,32 @@ class ChangedRulesTest {
 
         use(rule(1, 24), rule(11, 24));
         assertThat(world.spans()).as("during the deletion delay").containsExactly(11L, 21L);
+        assertThat(heldBlocks()).isOne();
         restart();
         pass(25);
 
         assertThat(world.spans()).containsExactly(21L);
+        assertThat(heldBlocks()).isZero();
+    }
+
+    @Test
+    void aRuleThatIsTakenBackLeavesNoPendingDeletion() throws IOException {
+        world.block(1, 11, 21);
+        use(rule(1, 24));
+        pass(72);
+        use(rule(1, 24), rule(11, 24));
+
+        use(rule(1, 24));
+
+        assertThat(heldBlocks()).isZero();
+    }
+
+    private double heldBlocks() {
+        return server.metrics
+                .get("tempodb_retention_held_blocks")
+                .tag("cause", "policy")
+                .gauge()
+                .value();
     }
 
     @Test
@@ -194,6 +216,7 @@ class ChangedRulesTest {
         assertThat(server.scheduler.status()).contains("version 0.11");
         restart();
         pass(22);
+        assertThat(heldBlocks()).isOne();
         assertThat(world.spans()).containsExactly(1L, 2L, 11L);
 
         pass(3);

@@ -190,7 +190,7 @@ public final class Retention {
             // Otherwise a block with an unreadable marker may still need its hold.
             holds.endIfUnused(tenant, plan);
         }
-        measureHolds(tenant.id(), tenant.failed());
+        measureHolds(tenant, plan);
         if (deletes && !tenant.policy().disabled()) {
             logSpared(tenant);
             delete(tenant, plan);
@@ -286,14 +286,16 @@ public final class Retention {
                                 reason));
     }
 
-    private void measureHolds(TenantId tenant, FailedBlocks failed) throws IOException {
+    private void measureHolds(RetentionPlan.Tenant planned, RetentionPlan plan) throws IOException {
+        TenantId tenant = planned.id();
         if (context.blocks().blocks(tenant).isEmpty() && !measured.contains(tenant)) {
             return; // the folder may be another program's
         }
         measured.add(tenant);
-        List<Expired> blocks = expired.of(tenant, context.blocks().blocks(tenant), failed);
+        List<Expired> blocks =
+                expired.of(tenant, context.blocks().blocks(tenant), planned.failed());
         for (RetentionState.Cause cause : RetentionState.Cause.values()) {
-            List<BlockMeta> held = new ArrayList<>();
+            Set<BlockMeta> held = new HashSet<>();
             Duration remaining = Duration.ZERO;
             for (RetentionState.Hold hold : stateStore.state().retention().holds(tenant)) {
                 if (hold.cause() == cause) {
@@ -301,9 +303,10 @@ public final class Retention {
                     blocks.stream()
                             .filter(block -> hold.id().equals(block.expiry().hold()))
                             .forEach(block -> held.add(block.meta()));
+                    held.addAll(holds.unrewritten(planned, plan, hold));
                 }
             }
-            context.metrics().held(tenant, cause, held, context.sizes().of(held), remaining);
+            context.metrics().held(tenant, cause, held.size(), context.sizes().of(held), remaining);
         }
     }
 

@@ -387,6 +387,20 @@ public final class RetentionHolds {
         return affected;
     }
 
+    /** The live blocks that a hold keeps {@code trace_retention} from rewriting. */
+    List<BlockMeta> unrewritten(RetentionPlan.Tenant tenant, RetentionPlan plan, Hold hold) {
+        Instant now = context.clocks().now();
+        RetentionPolicy policy = tenant.policy().retention();
+        List<BlockMeta> blocks = new ArrayList<>();
+        for (BlockMeta block : affected(tenant, plan, hold.trustedUntil(), now)) {
+            ExpiredTraces expired = policy.of(block, state().since()).expired(now);
+            if (plan.keeps(block) && !expired.areCoveredBy(block.retentionApplied())) {
+                blocks.add(block);
+            }
+        }
+        return blocks;
+    }
+
     private void warn(RetentionPlan.Tenant tenant, List<BlockMeta> affected, String detail) {
         if (!affected.isEmpty()) {
             LOG.warn(

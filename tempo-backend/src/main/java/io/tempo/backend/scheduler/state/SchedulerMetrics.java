@@ -5,7 +5,6 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.tempo.backend.job.JobKind;
-import io.tempo.core.block.BlockMeta;
 import io.tempo.core.metrics.Histograms;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.tasks.Outcomes;
@@ -132,13 +131,9 @@ public final class SchedulerMetrics {
 
     /** The blocks of a tenant whose deletion is delayed, and the time until the last one goes. */
     public void held(
-            TenantId tenant,
-            RetentionState.Cause cause,
-            List<BlockMeta> blocks,
-            long bytes,
-            Duration left) {
+            TenantId tenant, RetentionState.Cause cause, int blocks, long bytes, Duration left) {
         String name = "tempodb_retention_held_";
-        gauge(name + "blocks", tenant, "cause", cause.label()).set(blocks.size());
+        gauge(name + "blocks", tenant, "cause", cause.label()).set(blocks);
         gauge(name + "bytes", tenant, "cause", cause.label()).set(bytes);
         gauge(name + "remaining_seconds", tenant, "cause", cause.label()).set(left.toSeconds());
     }
