@@ -31,7 +31,7 @@ record SymptomRule(Kind kind, long seconds, String cause, String effect, String 
                             0,
                             "Retention on %s is about to delete many traces",
                             "These traces will be gone for good. Those of expired blocks are hidden"
-                                + " already.",
+                                    + " already.",
                             "If the change of the retention or the clock is a mistake, undo it now"
                                     + " (docs/retention.md)."),
                     new SymptomRule(

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -368,8 +369,12 @@ class ClusterRulesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"queries, 5, failing_queries", "pushes, 50, refused_spans"})
-    void aLastingShareOfFailedRequestsIsAProblem(String name, int percent, String kind) {
+    @CsvSource({"queries, failing_queries", "pushes, refused_spans"})
+    void aLastingShareOfFailedRequestsIsAProblem(String name, String kind) throws IOException {
+        int percent =
+                name.equals("queries")
+                        ? (int) (100 * StatusSourcesTest.threshold("TempoQueriesFailing"))
+                        : 50;
         Outcomes work =
                 name.equals("queries")
                         ? Outcomes.ofQueries(nodes.get("query-frontend").metrics)
@@ -525,24 +530,29 @@ class ClusterRulesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "live-store, " + LAG + ", 60, 65, lag",
-        "block-builder, " + LAG + ", 900, 65, lag",
-        "live-store, tempo_live_store_unstored_age_seconds, 1800, 305, unstored_spans",
-        "live-store, tempo_live_store_memory_bytes, 85, 605, memory",
-        "live-store, tempo_disk_used_ratio, 0.85, 905, disk",
-        "backend-scheduler, tempodb_retention_held_blocks, 0, 5, pending_deletion",
-        "block-builder, tempo_block_builder_records_dropped_total, 0, 5, lost_spans",
-        "live-store, tempo_metrics_generator_processor_service_graphs_dropped_spans, 0, 5,"
-                + " incomplete_metrics",
-        "live-store, tempo_discarded_spans_total, 0, 20, refused_spans"
+        "live-store, " + LAG + ", TempoLiveStoreLagging, 65, lag",
+        "block-builder, " + LAG + ", TempoBlockBuilderLagging, 65, lag",
+        "live-store, tempo_live_store_unstored_age_seconds, TempoPartitionNotStored, 305,"
+            + " unstored_spans",
+        "live-store, tempo_live_store_memory_bytes, TempoLiveStoreMemoryFull, 605, memory",
+        "live-store, tempo_disk_used_ratio, TempoDiskNearlyFull, 905, disk",
+        "backend-scheduler, tempodb_retention_held_blocks, TempoRetentionAboutToDelete, 5,"
+            + " pending_deletion",
+        "block-builder, tempo_block_builder_records_dropped_total, TempoRecordsLost, 5, lost_spans",
+        "block-builder, tempo_block_builder_recreated_partitions_total, TempoTopicRecreated, 5,"
+            + " lost_spans",
+        "live-store, tempo_metrics_generator_processor_service_graphs_dropped_spans,"
+            + " TempoSpansMissingFromMetrics, 5, incomplete_metrics",
+        "live-store, tempo_discarded_spans_total, TempoSpansDiscarded, 20, refused_spans"
     })
-    void aMetricIsAProblemOnlyAboveItsThreshold(
-            String name, String metric, double threshold, int seconds, String kind) {
+    void aMetricIsAProblemOnlyAboveTheThresholdOfItsAlert(
+            String name, String metric, String alert, int seconds, String kind) throws IOException {
+        double threshold = StatusSourcesTest.threshold(alert);
         Node node = nodes.get(name);
-        node.set("tempo_live_store_memory_limit_bytes", 100);
+        node.set("tempo_live_store_memory_limit_bytes", 1);
         node.set(metric, threshold);
         staysHealthy(seconds + 10);
-        node.set(metric, threshold + 1);
+        node.set(metric, threshold == 0 ? 1 : threshold * 1.01);
         staysHealthy(seconds);
         assertThat(problems("kind")).containsExactly(kind);
         node.set(metric, threshold);
@@ -551,8 +561,9 @@ class ClusterRulesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, healthy", "2, degraded"})
-    void refusalsCountAboveOnePercent(int percent, String expected) {
+    @CsvSource({"0, healthy", "1, degraded"})
+    void refusalsCountAboveTheShareOfTheirAlert(int excess, String expected) throws IOException {
+        double percent = 100 * StatusSourcesTest.threshold("TempoSpansRefused") + excess;
         pass(
                 120,
                 () -> {
@@ -563,11 +574,14 @@ class ClusterRulesTest {
     }
 
     @Test
-    void hintsLeaveTheVerdictHealthy() {
+    void hintsLeaveTheVerdictHealthy() throws IOException {
         nodes.get("block-builder").set(LAG, 601);
         start(Target.METRICS_GENERATOR, "generator").set(LAG, 21);
         nodes.get("query-frontend").set("tempo_query_frontend_waiting_jobs", 3);
-        nodes.get("backend-scheduler").set("tempodb_compaction_outstanding_blocks", 251);
+        nodes.get("backend-scheduler")
+                .set(
+                        "tempodb_compaction_outstanding_blocks",
+                        StatusSourcesTest.threshold("TempoCompactionBehind") + 1);
         pass(
                 120,
                 () ->
