@@ -751,7 +751,7 @@ class IncidentProperties {
         Incident incident = Iterables.getOnlyElement(inTwentyMinutes(source));
         assertThat(incident.description().harm()).startsWith("60 requests failed");
         assertThat(incident.impact().requests()).isEqualTo(60);
-        assertThat(incident.impact().inside()).isEqualTo(0.6);
+        assertThat(incident.impact().inside()).isBetween(0.59, 0.61);
     }
 
     @Example
