@@ -48,6 +48,7 @@ final class Problems {
         problems.addLost();
         problems.addCrashing();
         view.components().forEach(problems::addUnready);
+        problems.found.addAll(Disagreements.of(view));
         SymptomRule.ALL.forEach(problems::add);
         return problems.found;
     }

@@ -14,9 +14,11 @@ import io.tempo.app.cluster.ReceivedReports;
 import io.tempo.app.cluster.ReportSender;
 import io.tempo.app.cluster.ReportService;
 import io.tempo.app.cluster.SelfCheck;
+import io.tempo.app.cluster.SharedSettings;
 import io.tempo.app.cluster.UnreportedInstances;
 import io.tempo.app.clusterpb.InstanceReport;
 import io.tempo.app.clusterpb.ReportsGrpc;
+import io.tempo.app.clusterpb.Setting;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.QuerierConfig;
 import io.tempo.core.config.Target;
@@ -57,6 +59,7 @@ final class StatusPart {
     private final long beganNanos = System.nanoTime();
     private final SelfCheck check;
     private final ReceivedReports received;
+    private final List<Setting> settings;
     private final PeriodicTask task;
     private volatile Supplier<ServiceTotals> services = () -> ServiceTotals.NONE;
     private Optional<KafkaLiveStore> liveStore = Optional.empty();
@@ -83,6 +86,7 @@ final class StatusPart {
                                 () -> services.get(),
                                 system::getProcessCpuTime,
                                 config.blockBuilder().consumeCycleDuration()));
+        settings = SharedSettings.of(config);
         received = new ReceivedReports(config.target());
         task =
                 new PeriodicTask(
@@ -209,6 +213,7 @@ final class StatusPart {
                 .max(Duration::compareTo)
                 .ifPresent(lag -> report.setLagSeconds(lag.toMillis() / 1e3));
         return report.setInstance(name)
+                .addAllSettings(settings)
                 .setHttpPort(shell.httpPort())
                 .setZone(zone.isEmpty() ? config.ingest().kafka().clientRack() : zone)
                 .setVersion(BuildInfo.current().version());

@@ -8,7 +8,9 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.app.clusterpb.InstanceReport;
+import io.tempo.app.clusterpb.Setting;
 import io.tempo.core.config.Target;
+import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.server.Readiness;
 import io.tempo.core.tasks.Outcomes;
 import io.tempo.distributor.ServiceTotals;
@@ -52,12 +54,15 @@ class ClusterRulesTest {
         final long began = now;
         final String name;
         final SelfCheck check;
+        final Target target;
+        List<Setting> settings = List.of();
         String unready;
         ServiceTotals services = ServiceTotals.NONE;
         long cpuNanos;
 
         Node(Target target, String name) {
             this.name = name;
+            this.target = target;
             readiness
                     .service("part", () -> Optional.ofNullable(unready))
                     .set(Readiness.State.RUNNING);
@@ -78,6 +83,13 @@ class ClusterRulesTest {
             }
         }
 
+        void configure(String yaml) {
+            settings =
+                    SharedSettings.of(
+                            ConfigLoader.fromYaml(
+                                    "{target: %s, %s}".formatted(target.text(), yaml)));
+        }
+
         void add(String metric, double value) {
             set(metric, values.getOrDefault(metric, 0.0) + value);
         }
@@ -89,7 +101,11 @@ class ClusterRulesTest {
 
         void report() {
             received.add(
-                    check.report(Duration.ofSeconds(now - began)).setInstance(name).build(), now);
+                    check.report(Duration.ofSeconds(now - began))
+                            .setInstance(name)
+                            .addAllSettings(settings)
+                            .build(),
+                    now);
         }
     }
 
@@ -533,16 +549,16 @@ class ClusterRulesTest {
         "live-store, " + LAG + ", TempoLiveStoreLagging, 65, lag",
         "block-builder, " + LAG + ", TempoBlockBuilderLagging, 65, lag",
         "live-store, tempo_live_store_unstored_age_seconds, TempoPartitionNotStored, 305,"
-            + " unstored_spans",
+                + " unstored_spans",
         "live-store, tempo_live_store_memory_bytes, TempoLiveStoreMemoryFull, 605, memory",
         "live-store, tempo_disk_used_ratio, TempoDiskNearlyFull, 905, disk",
         "backend-scheduler, tempodb_retention_held_blocks, TempoRetentionAboutToDelete, 5,"
-            + " pending_deletion",
+                + " pending_deletion",
         "block-builder, tempo_block_builder_records_dropped_total, TempoRecordsLost, 5, lost_spans",
         "block-builder, tempo_block_builder_recreated_partitions_total, TempoTopicRecreated, 5,"
-            + " lost_spans",
+                + " lost_spans",
         "live-store, tempo_metrics_generator_processor_service_graphs_dropped_spans,"
-            + " TempoSpansMissingFromMetrics, 5, incomplete_metrics",
+                + " TempoSpansMissingFromMetrics, 5, incomplete_metrics",
         "live-store, tempo_discarded_spans_total, TempoSpansDiscarded, 20, refused_spans"
     })
     void aMetricIsAProblemOnlyAboveTheThresholdOfItsAlert(
@@ -571,6 +587,69 @@ class ClusterRulesTest {
                     nodes.get("distributor").add("tempo_receiver_accepted_spans", 100 - percent);
                 });
         assertThat(verdict()).isEqualTo(expected);
+    }
+
+    private static final String SHARED =
+            """
+            ingest: {kafka: {address: 'kafka:9092', topic: spans}},
+            block_builder: {consume_cycle_duration: 5m, max_consuming_bytes: 5000000000},
+            storage: {trace: {blocklist_poll: 5m, backend: s3, s3: {endpoint: 'zone-a:9000', bucket: traces, prefix: one, secret_key: hidden, access_key: a}}}\
+            """;
+
+    /** Replaces a component by one whose configuration differs in one place. */
+    private void restartWith(String name, String from, String to) {
+        assertThat(SHARED).contains(from);
+        nodes.values().forEach(node -> node.configure(SHARED));
+        staysHealthy(600);
+        Target target = nodes.get(name).target;
+        stop(name);
+        start(target, name).configure(SHARED.replace(from, to));
+        nodes.get(name).report();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "distributor, 'topic: spans', 'topic: other', 60, ingest.kafka.topic is \"other\"",
+        "block-builder, 'bucket: traces', 'bucket: other', 60, storage.trace.s3.bucket is"
+            + " \"other\"",
+        "backend-worker, 'prefix: one', 'prefix: two', 60, storage.trace.s3.prefix is \"two\"",
+        "block-builder, 'duration: 5m', 'duration: 1m', 600, block_builder.consume_cycle_duration"
+            + " is \"1m0s\"",
+        "live-store, 5000000000, 1000000, 600, block_builder.max_consuming_bytes is \"1000000\"",
+        "query-frontend, 'poll: 5m', 'poll: 6m', 600, storage.trace.blocklist_poll is \"6m0s\"",
+        "live-store, 'poll: 5m', 'poll: 1m', 600, storage.trace.blocklist_poll is \"1m0s\""
+    })
+    void aLastingDifferenceIsOneProblemThatNamesTheInstanceAndTheKey(
+            String name, String from, String to, int seconds, String text) {
+        restartWith(name, from, to);
+        staysHealthy(seconds);
+        assertThat(problems("kind")).containsExactly("disagreement");
+        assertThat(problems("cause").getFirst()).startsWith(text + " on " + name + ", but ");
+        assertThat(page().toString()).doesNotContain("hidden");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "querier, zone-a, zone-b",
+        "live-store, kafka:9092, proxy:9092",
+        "querier, 'prefix: one', 'prefix: /one/'",
+        "live-store, 'duration: 5m', 'duration: 300s'",
+        "live-store, 5000000000, 0",
+        "query-frontend, 'poll: 5m', 'poll: 1m'",
+        "distributor, 'bucket: traces', 'bucket: unused'",
+        "querier, 'duration: 5m', 'duration: 1m'",
+        "backend-worker, 'topic: spans', 'topic: unused'",
+        "backend-scheduler, ', topic: spans', ''"
+    })
+    void endpointsSpellingsAndUnusedSettingsMayDiffer(String name, String from, String to) {
+        restartWith(name, from, to);
+        staysHealthy(700);
+    }
+
+    @Test
+    void anInstanceThatReportsNoSettingsIsNotCompared() {
+        nodes.get("distributor").configure(SHARED);
+        staysHealthy(700);
     }
 
     @Test

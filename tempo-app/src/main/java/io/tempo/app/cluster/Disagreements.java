@@ -1,0 +1,132 @@
+package io.tempo.app.cluster;
+
+import static io.tempo.app.cluster.InstanceTexts.names;
+import static io.tempo.app.cluster.InstanceTexts.targets;
+
+import io.tempo.app.clusterpb.Setting;
+import io.tempo.app.clusterpb.Setting.Subject;
+import io.tempo.core.config.Target;
+import io.tempo.core.model.GoDuration;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Finds instances whose {@link SharedSettings} differ, as a pure function. Settings change only
+ * with a restart, so a value has been in use for the longest uptime among its instances.
+ */
+final class Disagreements {
+
+    /**
+     * How a setting is compared.
+     *
+     * @param seconds for which two values may coexist, as during a rolling restart
+     */
+    private record Rule(Subject subject, long seconds, String effect) {}
+
+    private static final String OTHER_BLOCKS =
+            "They use different blocks, so results lack stored spans, or compaction fails.";
+    private static final String OTHER_SECTIONS = "Counts over recent data can be too high.";
+
+    private static final List<Rule> RULES =
+            List.of(
+                    new Rule(
+                            Subject.TOPIC,
+                            60,
+                            "Acknowledged spans can be missing from results and from blocks."),
+                    new Rule(Subject.BUCKET, 60, OTHER_BLOCKS),
+                    new Rule(Subject.PREFIX, 60, OTHER_BLOCKS),
+                    new Rule(Subject.CYCLE, 600, OTHER_SECTIONS),
+                    new Rule(Subject.SECTION_BYTES, 600, OTHER_SECTIONS),
+                    new Rule(Subject.POLL, 600, "Recent spans can be missing from results."),
+                    new Rule(
+                            Subject.HEARTBEAT_TIMEOUT,
+                            600,
+                            "A replica that runs can be taken for missing."));
+
+    /** The instances with one value. */
+    private record Group(Setting setting, List<Instance> instances) {
+        long seconds() {
+            return instances.stream()
+                    .mapToLong(one -> one.report().getUptimeSeconds())
+                    .max()
+                    .orElseThrow();
+        }
+
+        /** Leaves out the key if it is the one that was named before. */
+        String describe(String namedKey) {
+            String key = setting.getKey().equals(namedKey) ? "" : setting.getKey() + " is ";
+            return "%s\"%s\" on %s".formatted(key, setting.getValue(), names(instances));
+        }
+    }
+
+    private Disagreements() {}
+
+    /** One problem for each setting. It blames the smaller group, or else the newer one. */
+    static List<Problem> of(ClusterView view) {
+        List<Problem> problems = new ArrayList<>();
+        for (Rule rule : RULES) {
+            List<Group> groups = groups(view, rule);
+            if (groups.size() > 1
+                    && !(rule.subject == Subject.POLL && isShortestOnFrontends(groups))) {
+                Group odd = groups.getLast();
+                problems.add(
+                        new Problem(
+                                "disagreement",
+                                targets(odd.instances),
+                                odd.describe("")
+                                        + ", but "
+                                        + groups.getFirst().describe(odd.setting.getKey())
+                                        + ".",
+                                rule.effect,
+                                "Give them the same value, and restart those that change."));
+            }
+        }
+        return problems;
+    }
+
+    /** The values that have lasted, the most common one first. */
+    private static List<Group> groups(ClusterView view, Rule rule) {
+        Map<String, Group> byValue = new LinkedHashMap<>();
+        for (Instance one : view.where(Instance::runs)) {
+            for (Setting setting : one.report().getSettingsList()) {
+                if (setting.getSubject() == rule.subject) {
+                    byValue.computeIfAbsent(
+                                    setting.getValue(), _ -> new Group(setting, new ArrayList<>()))
+                            .instances
+                            .add(one);
+                }
+            }
+        }
+        return byValue.values().stream()
+                .filter(group -> group.seconds() >= rule.seconds)
+                .sorted(
+                        Comparator.comparingInt((Group group) -> group.instances.size())
+                                .thenComparingLong(Group::seconds)
+                                .reversed())
+                .toList();
+    }
+
+    private static boolean isShortestOnFrontends(List<Group> groups) {
+        Duration longestOfFrontends =
+                polls(groups, true).max(Comparator.naturalOrder()).orElse(Duration.ZERO);
+        return polls(groups, false).allMatch(poll -> poll.compareTo(longestOfFrontends) >= 0);
+    }
+
+    private static Stream<Duration> polls(List<Group> groups, boolean ofFrontends) {
+        return groups.stream()
+                .filter(
+                        group ->
+                                group.instances.stream()
+                                        .anyMatch(
+                                                one ->
+                                                        (one.target() == Target.QUERY_FRONTEND)
+                                                                == ofFrontends))
+                .map(group -> GoDuration.parse(group.setting.getValue()));
+    }
+}
