@@ -9,7 +9,7 @@ const share = (used = 0, limit = 1) => used / limit;
 
 /** The columns that can order the table, by a value whose greatest comes first. */
 const ORDERS: Record<string, (one: Instance) => number> = {
-  State: ({ state }) => (state === 'stopped' ? -1 : { wrong: 2, neutral: 1, fine: 0 }[toneOf(state)]),
+  State: (one) => (one.state === 'stopped' ? -1 : { wrong: 2, neutral: 1, fine: 0 }[toneOf(one)]),
   Uptime: (one) => one.uptimeSeconds ?? -1,
   Cores: (one) => share(one.cpuCores, one.cpuLimitCores),
   Heap: (one) => share(one.heapBytes, one.heapLimitBytes),
@@ -72,7 +72,7 @@ function Row({ one }: { one: Instance }) {
         {visible(target === 'all' || instance.includes(target) ? instance : `${target} ${instance}`)}
         {zone && <small>{visible(zone)}</small>}
       </th>
-      <td class={toneOf(one.state)}>
+      <td class={toneOf(one)}>
         {one.state}
         {one.reason && <small>{visible(one.reason)}</small>}
       </td>

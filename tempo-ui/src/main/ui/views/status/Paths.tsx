@@ -2,13 +2,13 @@ import { count } from '../../parts/format';
 import { lag, throughput, toneOf, type Cluster } from './cluster';
 import { size } from './Stored';
 
-/** Each path has steps, and each step the parts that work side by side. */
+/** Each path has steps, and each step the parts that work side by side. Each part appears once. */
 type Diagram = Record<string, string[][]>;
 
 const MICROSERVICES: Diagram = {
-  Write: [['distributor'], ['kafka'], ['block-builder', 'live-store', 'metrics-generator'], ['storage']],
-  Read: [['query-frontend'], ['querier'], ['live-store', 'storage']],
-  Compaction: [['backend-scheduler'], ['backend-worker'], ['storage']],
+  Write: [['distributor'], ['kafka'], ['block-builder', 'live-store', 'metrics-generator']],
+  Read: [['query-frontend'], ['querier']],
+  Storage: [['backend-scheduler'], ['backend-worker'], ['storage']],
 };
 
 const REPLICAS: Diagram = { 'Write and read': [['all'], ['storage']] };
@@ -16,22 +16,22 @@ const REPLICAS: Diagram = { 'Write and read': [['all'], ['storage']] };
 function describe(
   part: string,
   { components, kafka, storage }: Cluster,
-): [name: string, state: string, ...facts: string[]] {
+): [name: string, part: { state: string }, ...facts: string[]] {
   const component = components.find(({ target }) => target === part);
   if (component) {
     const { state, instances } = component;
     const behind = lag(component);
     return [
       part === 'all' ? 'Replicas' : part,
-      state,
+      component,
       state === 'unknown' ? '' : count(instances, 'instance'),
       throughput(component),
       behind && `lag ${behind}`,
     ];
   }
   return part === 'kafka'
-    ? ['Kafka', kafka?.state ?? 'unknown']
-    : [storage.backend === 'local' ? 'Folder' : 'Bucket', storage.state, size(storage.bytes)];
+    ? ['Kafka', kafka ?? { state: 'unknown' }]
+    : [storage.backend === 'local' ? 'Folder' : 'Bucket', storage, size(storage.bytes)];
 }
 
 /** The paths of spans and queries through the deployment, with the state of each part. */
@@ -46,9 +46,9 @@ export function Paths({ cluster }: { cluster: Cluster }) {
               <li>
                 {parts
                   .map((part) => describe(part, cluster))
-                  .map(([name, state, ...facts]) => (
-                    <p class={`path-part is-${toneOf(state)}`}>
-                      <strong>{name}</strong> <span class={toneOf(state)}>{state}</span>
+                  .map(([name, part, ...facts]) => (
+                    <p class={`path-part is-${toneOf(part)}`}>
+                      <strong>{name}</strong> <span class={toneOf(part)}>{part.state}</span>
                       <small>{facts.filter(Boolean).join(' · ')}</small>
                     </p>
                   ))}

@@ -1,4 +1,5 @@
 import { visible } from '../../api/values';
+import { count, time, timeRange } from '../../parts/format';
 import type { Cluster } from './cluster';
 
 const VERDICTS = { healthy: 'Healthy', degraded: 'Degraded', unknown: 'Unknown' };
@@ -14,7 +15,8 @@ interface Props {
 
 function headline({ cluster, unready, isAlone }: Props): [text: string, verdict: Cluster['verdict']] {
   if (cluster && !isAlone) {
-    return [VERDICTS[cluster.verdict], cluster.verdict];
+    const awaited = cluster.verdict === 'unknown' && cluster.components.find(({ state }) => state === 'waiting');
+    return [awaited ? `Waiting for a ${awaited.target}` : VERDICTS[cluster.verdict], cluster.verdict];
   }
   if (unready) {
     return ['Not ready', 'degraded'];
@@ -25,7 +27,7 @@ function headline({ cluster, unready, isAlone }: Props): [text: string, verdict:
   return cluster?.problems.length ? ['Ready, with problems', 'degraded'] : ['Ready', 'healthy'];
 }
 
-/** The verdict, the problems, and what to scale. */
+/** The verdict, the current and the ended problems, and what to scale. */
 export function Verdict(props: Props) {
   const { cluster, unready, isAlone } = props;
   const [text, verdict] = headline(props);
@@ -35,16 +37,26 @@ export function Verdict(props: Props) {
       {unready && (!cluster || (isAlone && cluster.problems.length === 0)) && (
         <p>{visible(unready.replace(/\s+/g, ' '))}</p>
       )}
-      {cluster?.problems.map(({ cause, effect, nextStep }) => (
+      {cluster?.problems.map(({ cause, effect, nextStep, since }) => (
         <p class="note trouble">
           <strong>{visible(cause)}</strong> {effect}
-          <small>{visible(nextStep)}</small>
+          <small>{`${visible(nextStep)} Since ${time(Date.parse(since))}.`}</small>
         </p>
       ))}
       {cluster?.unknown && <p class="note">{cluster.unknown}</p>}
       {cluster?.hints.map((hint) => (
         <p class="note">{visible(hint.text)}</p>
       ))}
+      {cluster && cluster.endedProblems.length > 0 && (
+        <details class="ended-problems">
+          <summary>{count(cluster.endedProblems.length, 'ended problem')}</summary>
+          {cluster.endedProblems.map(({ cause, since, until }) => (
+            <p>
+              <strong>{timeRange(Date.parse(since), Date.parse(until))}</strong> {visible(cause)}
+            </p>
+          ))}
+        </details>
+      )}
     </>
   );
 }

@@ -12,6 +12,7 @@ interface Load {
 export interface Component extends Load {
   target: string;
   state: string;
+  atFault: boolean;
   instances: number;
 }
 
@@ -21,6 +22,7 @@ export interface Instance extends Load {
   zone: string;
   version: string;
   state: string;
+  atFault: boolean;
   reason: string;
   uptimeSeconds?: number;
   cpuCores?: number;
@@ -34,7 +36,8 @@ export interface Cluster {
   mode: 'monolithic' | 'replicas' | 'microservices';
   verdict: 'healthy' | 'degraded' | 'unknown';
   unknown?: string;
-  problems: { cause: string; effect: string; nextStep: string }[];
+  problems: { cause: string; effect: string; nextStep: string; since: string }[];
+  endedProblems: { cause: string; since: string; until: string }[];
   hints: { text: string }[];
   components: Component[];
   instances: Instance[];
@@ -49,12 +52,12 @@ export interface Cluster {
   storage: { state: string; backend: string; bytes: number; retentionSeconds: number };
 }
 
-/** The class that colours a state. */
-export function toneOf(state: string): 'fine' | 'wrong' | 'neutral' {
+/** The class that colours a state. A part that only suffers from another's fault is not red. */
+export function toneOf({ state, atFault = true }: { state: string; atFault?: boolean }): 'fine' | 'wrong' | 'neutral' {
   if (state === 'ok' || state === 'ready') {
     return 'fine';
   }
-  return ['lost', 'missing', 'unready', 'failing', 'degraded'].includes(state) ? 'wrong' : 'neutral';
+  return atFault && ['lost', 'missing', 'unready', 'failing', 'degraded'].includes(state) ? 'wrong' : 'neutral';
 }
 
 export function figure(value: number): string {

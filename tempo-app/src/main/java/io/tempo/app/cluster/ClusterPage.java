@@ -9,8 +9,6 @@ import io.tempo.app.clusterpb.InstanceReport;
 import io.tempo.app.clusterpb.ServiceRate;
 import io.tempo.app.clusterpb.Symptom;
 
-import java.time.Clock;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,11 +24,11 @@ public final class ClusterPage {
     private static final long BUCKET_KNOWN_SECONDS = 60;
 
     private final ClusterView view;
-    private final List<Problem> problems;
+    private final ProblemHistory.Snapshot problems;
 
-    private ClusterPage(ClusterView view, Instant now) {
+    private ClusterPage(ClusterView view, ProblemHistory.Snapshot problems) {
         this.view = view;
-        this.problems = Problems.of(view, now);
+        this.problems = problems;
     }
 
     /**
@@ -42,11 +40,12 @@ public final class ClusterPage {
             ReceivedReports reports,
             UnreportedInstances others,
             LongSupplier seconds,
-            Clock clock) {
+            ProblemHistory history) {
         List<Instance> unreported =
                 others.find(reports.view(seconds.getAsLong(), List.of()).instances());
-        return new ClusterPage(reports.view(seconds.getAsLong(), unreported), clock.instant())
-                .json();
+        long now = seconds.getAsLong();
+        ClusterView view = reports.view(now, unreported);
+        return new ClusterPage(view, history.update(view, now)).json();
     }
 
     private ObjectNode json() {
@@ -54,18 +53,19 @@ public final class ClusterPage {
         Optional<String> unknown = unknown();
         page.put(
                 "verdict",
-                problems.isEmpty() ? unknown.map(_ -> "unknown").orElse("healthy") : "degraded");
+                problems.current().isEmpty()
+                        ? unknown.map(_ -> "unknown").orElse("healthy")
+                        : "degraded");
         unknown.ifPresent(reason -> page.put("unknown", reason));
         ArrayNode listed = page.putArray("problems");
-        for (Problem problem : problems) {
-            ObjectNode row =
-                    listed.addObject()
-                            .put("kind", problem.kind())
-                            .put("cause", problem.cause())
-                            .put("effect", problem.effect())
-                            .put("nextStep", problem.nextStep());
-            problem.components().forEach(row.putArray("components")::add);
-        }
+        problems.current().forEach(entry -> write(entry, listed.addObject()));
+        ArrayNode ended = page.putArray("endedProblems");
+        problems.ended()
+                .forEach(
+                        entry ->
+                                write(
+                                        entry,
+                                        ended.addObject().put("until", entry.until().toString())));
         ArrayNode hints = page.putArray("hints");
         ScalingHints.of(view)
                 .forEach(
@@ -84,6 +84,16 @@ public final class ClusterPage {
         view.instances().forEach(instance -> write(instance, instances.addObject()));
         writeServices(page.putArray("services"));
         return page;
+    }
+
+    private static void write(ProblemHistory.Entry entry, ObjectNode row) {
+        Problem problem = entry.problem();
+        row.put("kind", problem.kind())
+                .put("cause", problem.cause())
+                .put("effect", problem.effect())
+                .put("nextStep", problem.nextStep())
+                .put("since", entry.since().toString());
+        problem.components().forEach(row.putArray("components")::add);
     }
 
     private String storageState() {
@@ -111,7 +121,13 @@ public final class ClusterPage {
                             + " instances report, and the others are left out.");
         }
         if (view.unknown().isEmpty()) {
-            return Optional.empty();
+            return view.gone().stream()
+                    .filter(component -> !isBlamed(component.target().text()))
+                    .map(
+                            component ->
+                                    "No %s runs at the moment. %s"
+                                            .formatted(component.noun(), component.loss()))
+                    .reduce((first, second) -> first + " " + second);
         }
         return Optional.of(
                 "No report has arrived since this query-frontend started from: "
@@ -124,7 +140,8 @@ public final class ClusterPage {
     }
 
     private boolean isBlamed(String component) {
-        return problems.stream().anyMatch(problem -> problem.components().contains(component));
+        return problems.current().stream()
+                .anyMatch(entry -> entry.problem().components().contains(component));
     }
 
     private void write(Component component, ObjectNode row) {
@@ -137,6 +154,7 @@ public final class ClusterPage {
         row.put("target", component.target().text())
                 .put("required", component.isRequired())
                 .put("state", state(component, running))
+                .put("atFault", isBlamed(component.target().text()))
                 .put("instances", running.size())
                 .put("unit", component.unit());
         if (!reports.isEmpty()) {
@@ -161,7 +179,7 @@ public final class ClusterPage {
             return "unknown";
         }
         if (running.isEmpty()) {
-            return component.isRequired() || isBlamed ? "missing" : "unused";
+            return isBlamed ? "missing" : component.isRequired() ? "waiting" : "unused";
         }
         if (running.stream().noneMatch(one -> state(one).equals("ready"))) {
             return state(running.getFirst());
@@ -179,7 +197,7 @@ public final class ClusterPage {
         return one.has(Symptom.Kind.UNREADY) ? "unready" : "ready";
     }
 
-    private static void write(Instance one, ObjectNode row) {
+    private void write(Instance one, ObjectNode row) {
         InstanceReport report = one.report();
         String reason =
                 switch (one.state()) {
@@ -196,6 +214,7 @@ public final class ClusterPage {
                 .put("zone", report.getZone())
                 .put("version", report.getVersion())
                 .put("state", state(one))
+                .put("atFault", isBlamed(one.target().text()))
                 .put("reason", reason);
         one.lagRecords().ifPresent(lag -> row.put("lagRecords", lag));
         if (one.state() == State.REPORTING) {

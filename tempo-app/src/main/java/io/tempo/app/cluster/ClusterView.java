@@ -33,6 +33,11 @@ record ClusterView(
         return silentSeconds.containsKey(target) && running(target).isEmpty();
     }
 
+    /** The required components that have reported, and now have no instance. */
+    List<Component> gone() {
+        return components.stream().filter(one -> one.isRequired() && isGone(one.target())).toList();
+    }
+
     /** The required components of which nothing is known. */
     List<Component> unknown() {
         return components.stream()

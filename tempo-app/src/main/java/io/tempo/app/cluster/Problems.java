@@ -11,10 +11,13 @@ import io.tempo.core.config.Target;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Turns a {@link ClusterView} into problems, as a pure function. Causes come before their
@@ -27,26 +30,44 @@ final class Problems {
     private static final long UNREADY_SECONDS = 30;
     private static final long STARTING_SECONDS = 30 * 60;
 
-    private static final List<Target> READ_PATH =
-            List.of(Target.ALL, Target.QUERY_FRONTEND, Target.QUERIER, Target.LIVE_STORE);
+    /** Problems of these kinds in these components make queries fail. */
+    private static final Set<String> OUTAGES =
+            Set.of(
+                    "kafka",
+                    "bucket",
+                    "missing",
+                    "lost",
+                    "crashing",
+                    "unready",
+                    "disagreement",
+                    "lag");
 
+    private static final Set<String> READ_PATH =
+            Set.of("kafka", "storage", "all", "query-frontend", "querier", "live-store");
     private final ClusterView view;
+    private final List<Problem> recent;
     private final Outages outages;
     private final List<Problem> found = new ArrayList<>();
 
-    private Problems(ClusterView view) {
+    private Problems(ClusterView view, List<Problem> recent) {
         this.view = view;
+        this.recent = recent;
         this.outages = new Outages(view);
     }
 
-    /** The problems, causes first. The wall clock's time only appears in a text. */
-    static List<Problem> of(ClusterView view, Instant now) {
-        Problems problems = new Problems(view);
+    /**
+     * The problems, causes first. The wall clock's time only appears in a text.
+     *
+     * @param recent earlier problems, which explain the failures of the last minute
+     */
+    static List<Problem> of(ClusterView view, List<Problem> recent, Instant now) {
+        Problems problems = new Problems(view, recent);
         problems.outages.kafkaProblem(now).ifPresent(problems.found::add);
         problems.outages.bucketProblem().ifPresent(problems.found::add);
         view.components().forEach(problems::addMissing);
         problems.addLost();
         problems.addCrashing();
+        problems.addStandby();
         view.components().forEach(problems::addUnready);
         problems.found.addAll(Disagreements.of(view));
         SymptomRule.ALL.forEach(problems::add);
@@ -140,6 +161,26 @@ final class Problems {
         }
     }
 
+    /** Workers are unready while no scheduler has the lease, which is not their fault. */
+    private void addStandby() {
+        List<Instance> schedulers = view.running(Target.BACKEND_SCHEDULER);
+        if (!schedulers.isEmpty()
+                && !outages.ofBucket()
+                && schedulers.stream()
+                        .allMatch(one -> one.has(Kind.STANDBY) && !one.has(Kind.UNREADY))
+                && view.running(Target.BACKEND_WORKER).stream().anyMatch(this::isUnready)) {
+            found.add(
+                    new Problem(
+                            "unready",
+                            targets(schedulers),
+                            "No backend-scheduler is active: %s must wait until the lease of the previous one expires."
+                                    .formatted(names(schedulers)),
+                            Component.of(Target.BACKEND_SCHEDULER).loss(),
+                            "This ends about a minute after a crash. Otherwise, see"
+                                + " /status/backendscheduler."));
+        }
+    }
+
     private boolean isUnready(Instance one) {
         long seconds = one.seconds(Kind.UNREADY);
         if (!one.report().getStarting()) {
@@ -197,13 +238,19 @@ final class Problems {
                             || (bucket && one.target() == Target.BACKEND_WORKER);
             case FAILING_TASK ->
                     isOut || bucket || needs(one.target()).filter(this::isBlamed).isPresent();
-            case FAILING_QUERIES -> kafka || bucket || READ_PATH.stream().anyMatch(this::isBlamed);
+            case FAILING_QUERIES ->
+                    Stream.concat(found.stream(), recent.stream()).anyMatch(Problems::failsQueries);
             case REFUSED_SPANS, MEMORY -> isOut;
             case LAG -> isCutOff || isUnready(one) || kafka;
             case UNSTORED_SPANS -> isOut || kafka || bucket || isBlamed(Target.BLOCK_BUILDER);
             case DISK -> isOut || one.has(Kind.FAILING_TASK);
             default -> false;
         };
+    }
+
+    private static boolean failsQueries(Problem problem) {
+        return OUTAGES.contains(problem.kind())
+                && !Collections.disjoint(problem.components(), READ_PATH);
     }
 
     private boolean isBlamed(Target target) {

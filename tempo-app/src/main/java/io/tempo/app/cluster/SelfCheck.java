@@ -286,6 +286,9 @@ public final class SelfCheck {
         if (meters.max("tempo_ingest_kafka_up") == 0) {
             found.put(Kind.KAFKA, "");
         }
+        if (meters.max("tempo_backend_scheduler_active") == 0) {
+            found.put(Kind.STANDBY, "");
+        }
     }
 
     private void checkBucket(

@@ -47,12 +47,6 @@ record SymptomRule(Kind kind, long seconds, String cause, String effect, String 
                             "Traces are incomplete, unless their senders can retry.",
                             "Raise the limit, or correct the sender."),
                     new SymptomRule(
-                            Kind.FAILING_QUERIES,
-                            0,
-                            "Queries failed or were partial in the last minute on %s",
-                            "Users get errors, or results that lack spans.",
-                            "Check what the reason names. That instance's log has the details."),
-                    new SymptomRule(
                             Kind.INCOMPLETE_METRICS,
                             0,
                             "Spans were left out of the metrics from traces by %s",
@@ -64,6 +58,12 @@ record SymptomRule(Kind kind, long seconds, String cause, String effect, String 
                             "Reading from Kafka lags on %s",
                             "New spans reach results or blocks late.",
                             "Check that the partitions have leaders, then add instances or CPU."),
+                    new SymptomRule(
+                            Kind.FAILING_QUERIES,
+                            0,
+                            "Queries failed or were partial in the last minute on %s",
+                            "Users get errors, or results that lack spans.",
+                            "Check what the reason names. That instance's log has the details."),
                     new SymptomRule(
                             Kind.UNSTORED_SPANS,
                             300,

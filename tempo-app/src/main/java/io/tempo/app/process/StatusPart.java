@@ -10,6 +10,7 @@ import com.sun.management.OperatingSystemMXBean;
 import io.tempo.app.cluster.ClusterPage;
 import io.tempo.app.cluster.FrontendAddresses;
 import io.tempo.app.cluster.Probes;
+import io.tempo.app.cluster.ProblemHistory;
 import io.tempo.app.cluster.ReceivedReports;
 import io.tempo.app.cluster.ReportSender;
 import io.tempo.app.cluster.ReportService;
@@ -45,6 +46,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A process's share in {@code /status/cluster}: all report, and those with the query API serve the
@@ -54,11 +58,14 @@ final class StatusPart {
 
     private static final Logger LOG = LoggerFactory.getLogger(StatusPart.class);
 
+    private static final Pattern ZONE_IN_NAME = Pattern.compile("live-store-([^.]+)-[0-9]+(\\.|$)");
+
     private final Shell shell;
     private final Readiness readiness;
     private final long beganNanos = System.nanoTime();
     private final SelfCheck check;
     private final ReceivedReports received;
+    private final ProblemHistory history;
     private final List<Setting> settings;
     private final PeriodicTask task;
     private volatile Supplier<ServiceTotals> services = () -> ServiceTotals.NONE;
@@ -69,6 +76,7 @@ final class StatusPart {
     private Optional<ReportService> service = Optional.empty();
     private Optional<ReportSender<?>> sender = Optional.empty();
     private Optional<FrontendAddresses> frontends = Optional.empty();
+    private boolean hasPage;
     private boolean isStarted;
 
     StatusPart(Shell shell, Readiness readiness) {
@@ -86,6 +94,7 @@ final class StatusPart {
                                 () -> services.get(),
                                 system::getProcessCpuTime,
                                 config.blockBuilder().consumeCycleDuration()));
+        history = new ProblemHistory(shell.clock());
         settings = SharedSettings.of(config);
         received = new ReceivedReports(config.target());
         task =
@@ -144,6 +153,7 @@ final class StatusPart {
     }
 
     void addPage(BlockList blocks) {
+        hasPage = true;
         StoredSize size = shell.storedSize(blocks);
         HttpService page =
                 (ctx, _) ->
@@ -157,7 +167,7 @@ final class StatusPart {
 
     private ObjectNode page(StoredSize size) {
         received.add(report().build(), seconds());
-        ObjectNode page = ClusterPage.of(received, unreported, this::seconds, shell.clock());
+        ObjectNode page = ClusterPage.of(received, unreported, this::seconds, history);
         size.writeTotals(page.withObjectProperty("storage"));
         String monolithic = shell.config().peers().enabled() ? "replicas" : "monolithic";
         return page.put(
@@ -193,16 +203,14 @@ final class StatusPart {
         topicCheck.run();
         InstanceReport report = report().build();
         received.add(report, seconds());
-        received.expire(seconds());
+        if (hasPage) {
+            history.update(received, seconds());
+        }
         sender.ifPresent(to -> to.send(report));
     }
 
     private InstanceReport.Builder report() {
         Config config = shell.config();
-        String zone =
-                config.target() == Target.LIVE_STORE
-                        ? config.liveStore().ring().instanceZone()
-                        : "";
         InstanceReport.Builder report =
                 check.report(Duration.ofNanos(System.nanoTime() - beganNanos));
         liveStore.stream()
@@ -215,8 +223,22 @@ final class StatusPart {
         return report.setInstance(name)
                 .addAllSettings(settings)
                 .setHttpPort(shell.httpPort())
-                .setZone(zone.isEmpty() ? config.ingest().kafka().clientRack() : zone)
+                .setZone(zone(config))
                 .setVersion(BuildInfo.current().version());
+    }
+
+    /** A live-store's name has its zone, as in {@code live-store-zone-a-0}. */
+    private String zone(Config config) {
+        String rack = config.ingest().kafka().clientRack();
+        if (config.target() != Target.LIVE_STORE) {
+            return rack;
+        }
+        Matcher inName = ZONE_IN_NAME.matcher(name);
+        String ofName = inName.find() ? inName.group(1) : "";
+        return Stream.of(config.liveStore().ring().instanceZone(), rack, ofName)
+                .filter(zone -> !zone.isEmpty())
+                .findFirst()
+                .orElse("");
     }
 
     private long seconds() {

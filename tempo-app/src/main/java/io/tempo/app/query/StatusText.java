@@ -18,7 +18,7 @@ record StatusText(Terminal terminal, PrintWriter out) {
                 switch (text(status, "verdict")) {
                             case "healthy" -> terminal.paint(Terminal.Style.GREEN, "Healthy");
                             case "degraded" -> terminal.paint(Terminal.Style.RED, "Degraded");
-                            default -> terminal.paint(Terminal.Style.YELLOW, "Unknown");
+                            default -> terminal.paint(Terminal.Style.YELLOW, awaited(status));
                         }
                         + " ("
                         + text(status, "mode")
@@ -34,6 +34,14 @@ record StatusText(Terminal terminal, PrintWriter out) {
             out.printf("%n%s%n", text(status, "unknown"));
         }
         status.path("hints").forEach(hint -> out.printf("%nHint: %s%n", text(hint, "text")));
+        if (!status.path("endedProblems").isEmpty()) {
+            out.printf("%nEnded problems%n");
+        }
+        for (JsonNode problem : status.path("endedProblems")) {
+            out.printf(
+                    "  %s to %s  %s%n",
+                    text(problem, "since"), text(problem, "until"), text(problem, "cause"));
+        }
         if (status.has("kafka")) {
             printComponents(status);
         }
@@ -50,6 +58,16 @@ record StatusText(Terminal terminal, PrintWriter out) {
                 storage.path("retentionSeconds").asLong() == 0
                         ? "unlimited"
                         : time(storage, "retentionSeconds"));
+    }
+
+    /** The headline without a verdict. */
+    private static String awaited(JsonNode status) {
+        return status.path("components")
+                .valueStream()
+                .filter(row -> text(row, "state").equals("waiting"))
+                .map(row -> "Waiting for a " + text(row, "target"))
+                .findFirst()
+                .orElse("Unknown");
     }
 
     private void printComponents(JsonNode status) {
@@ -163,7 +181,7 @@ record StatusText(Terminal terminal, PrintWriter out) {
     }
 
     private static String bytes(JsonNode row, String key) {
-        return Quantity.bytes(row.path(key).asLong());
+        return Quantity.binaryBytes(row.path(key).asLong());
     }
 
     private static String number(JsonNode row, String key) {

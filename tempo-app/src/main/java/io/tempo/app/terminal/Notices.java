@@ -3,7 +3,11 @@ package io.tempo.app.terminal;
 import io.tempo.core.search.Caveats;
 
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -41,9 +45,30 @@ public final class Notices {
 
     /** Warns of all that a result lacks; how to get past its own limit is left to the command. */
     public void report(Caveats caveats) {
-        caveats.partial().forEach(this::partial);
-        caveats.missing().forEach(this::warn);
+        merged(caveats.partial()).forEach(this::partial);
+        merged(caveats.missing()).forEach(this::warn);
         caveats.estimated().forEach(this::warn);
+    }
+
+    /** An outage gives each partition a warning, and these differ only in their numbers. */
+    private static List<String> merged(List<String> messages) {
+        Map<String, List<String>> byForm = new LinkedHashMap<>();
+        for (String message : messages) {
+            String form =
+                    message.matches("partitions? [0-9, ]+ of the span log.*")
+                            ? message.replaceAll("^partitions?|[0-9, ]|m?s behind", "")
+                            : message;
+            byForm.computeIfAbsent(form, _ -> new ArrayList<>()).add(message);
+        }
+        return byForm.values().stream()
+                .map(
+                        like ->
+                                like.getFirst()
+                                        + (like.size() == 1
+                                                ? ""
+                                                : " (and %d more like it)"
+                                                        .formatted(like.size() - 1)))
+                .toList();
     }
 
     /** Whether any data could not be read. */

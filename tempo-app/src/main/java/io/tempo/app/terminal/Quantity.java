@@ -63,6 +63,16 @@ public final class Quantity {
         return String.format(Locale.ROOT, "%.1f %sB", value, LARGE[unit]);
     }
 
+    /** Three digits in the binary units in which limits are written, as on the Status page. */
+    public static String binaryBytes(long bytes) {
+        if (bytes < 1024) {
+            return bytes + " B";
+        }
+        int unit = (63 - Long.numberOfLeadingZeros(bytes)) / 10;
+        BigDecimal value = BigDecimal.valueOf(bytes / Math.pow(1024, unit)).round(THREE);
+        return plain(value) + " " + "KMGTPE".charAt(unit - 1) + "iB";
+    }
+
     /** Four digits, with {@code k}, {@code M} and so on from a hundred thousand on. */
     public static String number(double value) {
         if (Double.isNaN(value)) {

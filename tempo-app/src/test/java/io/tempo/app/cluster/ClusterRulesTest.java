@@ -23,10 +23,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -46,6 +44,8 @@ class ClusterRulesTest {
     private final List<Instance> unreported = new ArrayList<>();
     private ReceivedReports received = new ReceivedReports(Target.QUERY_FRONTEND);
     private long now;
+    private final ProblemHistory history =
+            new ProblemHistory(() -> Instant.parse("2026-01-01T04:30:10Z").plusSeconds(now));
 
     private final class Node {
         final MeterRegistry metrics = new SimpleMeterRegistry();
@@ -141,7 +141,7 @@ class ClusterRulesTest {
             now += 5;
             eachStep.run();
             nodes.values().forEach(Node::report);
-            received.expire(now);
+            history.update(received, now);
         }
     }
 
@@ -150,11 +150,7 @@ class ClusterRulesTest {
     }
 
     private JsonNode page() {
-        return ClusterPage.of(
-                received,
-                _ -> unreported,
-                () -> now,
-                Clock.fixed(Instant.parse("2026-01-01T04:32:10Z"), ZoneOffset.UTC));
+        return ClusterPage.of(received, _ -> unreported, () -> now, history);
     }
 
     private String verdict() {
@@ -179,7 +175,12 @@ class ClusterRulesTest {
     @MethodSource("required")
     void aStoppedComponentIsMissingAfterAMinuteAndForAsLongAsItIsAway(Target target) {
         stop(target.text());
-        staysHealthy(55);
+        pass(55, () -> assertThat(verdict()).isEqualTo("unknown"));
+        assertThat(page().path("problems")).isEmpty();
+        assertThat(page().path("unknown").asText()).startsWith("No " + target.text() + " runs");
+        assertThat(page().path("components").findValuesAsText("state"))
+                .containsOnlyOnce("waiting")
+                .doesNotContain("missing");
         pass(5);
         assertThat(problems("cause"))
                 .containsExactly("No " + target.text() + " has reported for 60 s.");
@@ -308,7 +309,7 @@ class ClusterRulesTest {
         for (int i = 0; i < 5; i++) {
             stop("live-store");
             pass(10);
-            start(Target.LIVE_STORE, "live-store");
+            start(Target.LIVE_STORE, "live-store").report();
             staysHealthy(10);
         }
     }
@@ -443,6 +444,55 @@ class ClusterRulesTest {
         stop("live-store");
         pass(120, () -> count(Outcomes.ofQueries(nodes.get("query-frontend").metrics), 1, 0));
         assertThat(problems("kind")).containsExactly("missing");
+        start(Target.LIVE_STORE, "live-store").report();
+        staysHealthy(120);
+    }
+
+    @Test
+    void aPendingDeletionDoesNotHideFailingQueries() {
+        nodes.get("query-frontend").set("tempodb_retention_held_blocks", 1);
+        pass(120, () -> count(Outcomes.ofQueries(nodes.get("query-frontend").metrics), 1, 0));
+        assertThat(problems("kind")).containsExactly("pending_deletion", "failing_queries");
+    }
+
+    @Test
+    void anEndedProblemIsRememberedWithItsTimesAlthoughNobodyLooked() {
+        stop("distributor");
+        pass(180);
+        start(Target.DISTRIBUTOR, "distributor");
+        pass(3600);
+
+        assertThat(verdict()).isEqualTo("healthy");
+        JsonNode ended = page().path("endedProblems");
+        assertThat(ended.findValuesAsText("cause"))
+                .containsExactly("No distributor has reported for 3 min.");
+        assertThat(ended.findValuesAsText("since")).containsExactly("2026-01-01T04:32:10Z");
+        assertThat(ended.findValuesAsText("until")).containsExactly("2026-01-01T04:34:10Z");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"60, 1", "180, " + ProblemHistory.MAX_ENDED})
+    void aFlappingProblemHasOneEntryAndOthersAreLimited(int pause, int entries) {
+        for (int i = 0; i < ProblemHistory.MAX_ENDED + 2; i++) {
+            nodes.get("querier").set(KAFKA_UP, 0);
+            pass(15);
+            nodes.get("querier").set(KAFKA_UP, 1);
+            pass(pause);
+        }
+        assertThat(page().path("endedProblems")).hasSize(entries);
+    }
+
+    @Test
+    void aWorkerIsNotBlamedWhileTheLeaseOfAKilledSchedulerExpires() {
+        nodes.get("backend-scheduler").set("tempo_backend_scheduler_active", 0);
+        staysHealthy(60);
+        nodes.get("backend-worker").unready = "the scheduler is a standby";
+        pass(35);
+        assertThat(problems("cause"))
+                .singleElement()
+                .asString()
+                .contains("lease")
+                .doesNotContain("worker");
     }
 
     @Test
@@ -487,6 +537,7 @@ class ClusterRulesTest {
                 .containsExactly("Spans are refused, and results end at 04:31:10 UTC.");
         pass(1800, outage);
         assertThat(problems("kind")).containsExactly("kafka");
+        assertThat(page().findValuesAsText("atFault")).containsOnly("false");
         assertThat(page().path("hints")).isEmpty();
 
         for (Node node : nodes.values()) {
@@ -611,10 +662,10 @@ class ClusterRulesTest {
     @CsvSource({
         "distributor, 'topic: spans', 'topic: other', 60, ingest.kafka.topic is \"other\"",
         "block-builder, 'bucket: traces', 'bucket: other', 60, storage.trace.s3.bucket is"
-            + " \"other\"",
+                + " \"other\"",
         "backend-worker, 'prefix: one', 'prefix: two', 60, storage.trace.s3.prefix is \"two\"",
         "block-builder, 'duration: 5m', 'duration: 1m', 600, block_builder.consume_cycle_duration"
-            + " is \"1m0s\"",
+                + " is \"1m0s\"",
         "live-store, 5000000000, 1000000, 600, block_builder.max_consuming_bytes is \"1000000\"",
         "query-frontend, 'poll: 5m', 'poll: 6m', 600, storage.trace.blocklist_poll is \"6m0s\"",
         "live-store, 'poll: 5m', 'poll: 1m', 600, storage.trace.blocklist_poll is \"1m0s\""

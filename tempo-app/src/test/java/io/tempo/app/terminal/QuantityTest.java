@@ -2,6 +2,7 @@ package io.tempo.app.terminal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -59,5 +60,12 @@ class QuantityTest {
     @CsvSource({"0, 0 B", "999, 999 B", "1000, 1.0 kB", "393908, 393.9 kB", "999960, 1.0 MB"})
     void bytes(long bytes, String text) {
         assertThat(Quantity.bytes(bytes)).isEqualTo(text);
+    }
+
+    @Test
+    void binaryBytesHaveThreeDigits() {
+        assertThat(Quantity.binaryBytes(1023)).isEqualTo("1023 B");
+        assertThat(Quantity.binaryBytes(1536)).isEqualTo("1.5 KiB");
+        assertThat(Quantity.binaryBytes(256L << 20)).isEqualTo("256 MiB");
     }
 }

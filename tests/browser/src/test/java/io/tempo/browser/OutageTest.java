@@ -68,6 +68,7 @@ class OutageTest {
                 browser.see("h1", "Degraded");
                 browser.see(".state .note", "No report has arrived");
                 browser.see(".path-part.is-wrong", "Kafka");
+                assertThat(browser.count(".path-part.is-wrong")).isOne();
                 checkManyInstances(browser, frontend);
             }
         }

@@ -1,0 +1,80 @@
+package io.tempo.app.cluster;
+
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/** The current problems and the last ended ones, with their times. Only in memory. Thread-safe. */
+public final class ProblemHistory {
+
+    static final int MAX_ENDED = 20;
+
+    /** A problem that returns within this time continues its entry, so a flapping one has one. */
+    private static final long RESUMED_SECONDS = 120;
+
+    /** For how long the symptoms of a problem stay in the reports after its end. */
+    private static final long AFTERMATH_SECONDS = 75;
+
+    /**
+     * A problem as it was last seen.
+     *
+     * @param since when it was first listed
+     * @param until when it was last listed
+     * @param seconds the same, by the clock of the reports
+     */
+    record Entry(Problem problem, Instant since, Instant until, long seconds) {}
+
+    /** The ended problems have the latest first. */
+    record Snapshot(List<Entry> current, List<Entry> ended) {}
+
+    private final InstantSource clock;
+    private List<Entry> current = List.of();
+    private final List<Entry> ended = new ArrayList<>();
+
+    public ProblemHistory(InstantSource clock) {
+        this.clock = clock;
+    }
+
+    /** Notes the problems of this moment. Call it periodically, since nobody may be looking. */
+    public void update(ReceivedReports reports, long seconds) {
+        var _ = update(reports.view(seconds, List.of()), seconds);
+    }
+
+    synchronized Snapshot update(ClusterView view, long seconds) {
+        Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
+        ended.addAll(0, current);
+        List<Problem> recent =
+                ended.stream()
+                        .filter(entry -> seconds - entry.seconds <= AFTERMATH_SECONDS)
+                        .map(Entry::problem)
+                        .toList();
+        current =
+                Problems.of(view, recent, now).stream()
+                        .map(
+                                problem ->
+                                        new Entry(
+                                                problem,
+                                                resume(problem, seconds, now),
+                                                now,
+                                                seconds))
+                        .toList();
+        ended.subList(Math.min(MAX_ENDED, ended.size()), ended.size()).clear();
+        return new Snapshot(current, List.copyOf(ended));
+    }
+
+    /** Removes the entry that a problem continues, and returns when the problem began. */
+    private Instant resume(Problem problem, long seconds, Instant now) {
+        for (int i = 0; i < ended.size(); i++) {
+            Entry before = ended.get(i);
+            if (seconds - before.seconds <= RESUMED_SECONDS
+                    && before.problem.kind().equals(problem.kind())
+                    && !Collections.disjoint(before.problem.components(), problem.components())) {
+                return ended.remove(i).since;
+            }
+        }
+        return now;
+    }
+}
