@@ -4,6 +4,7 @@ import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.querier.diagnosis.incident.series.Period;
 
 import java.util.Map;
+import java.util.Set;
 
 /**
  * A period in which one time series differed from its baseline, such as the rate of an error or the
@@ -65,6 +66,10 @@ sealed interface Anomaly permits ErrorAnomaly, DelayAnomaly, SilenceAnomaly {
 
     /** Returns whether both concern the same error or delay in any route, or the same traffic. */
     boolean hasSubjectOf(Anomaly other);
+
+    default Set<SeriesKey> keys() {
+        return buckets().keySet();
+    }
 
     default int from() {
         return period().from();

@@ -18,7 +18,6 @@ import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 import io.tempo.querier.diagnosis.statistics.Occurrences;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -97,19 +96,17 @@ final class AnomalyDetector {
     private static final int MAX_POOLED = 500;
 
     private final SeriesSet series;
-    private final CallGraph graph;
+
     private final List<Anomaly> found = new ArrayList<>();
     private final List<ErrorAnomaly> outages = new ArrayList<>();
 
-    private AnomalyDetector(SeriesSet series, CallGraph graph) {
+    private AnomalyDetector(SeriesSet series) {
         this.series = series;
-        this.graph = graph;
     }
 
     /** Finds the anomalies, but looks for no slowdowns in the {@code skipped} series. */
-    static List<Anomaly> in(SeriesSet series, CallGraph graph, Set<SeriesKey> skipped)
-            throws InterruptedException {
-        AnomalyDetector anomalies = new AnomalyDetector(series, graph);
+    static List<Anomaly> in(SeriesSet series, Set<SeriesKey> skipped) throws InterruptedException {
+        AnomalyDetector anomalies = new AnomalyDetector(series);
         for (String service : series.services()) {
             anomalies.addErrors(service, false);
             anomalies.addErrors(service, true);
@@ -130,9 +127,8 @@ final class AnomalyDetector {
     }
 
     /** Finds the anomalies in the sum of some errors of a service, in each route and in all. */
-    static List<Anomaly> inSum(
-            SeriesSet series, CallGraph graph, SeriesKey subject, List<SeriesKey> errors) {
-        AnomalyDetector anomalies = new AnomalyDetector(series, graph);
+    static List<Anomaly> inSum(SeriesSet series, SeriesKey subject, List<SeriesKey> errors) {
+        AnomalyDetector anomalies = new AnomalyDetector(series);
         anomalies.addErrorsInRoutes(subject, errors);
         return anomalies.found;
     }
@@ -193,7 +189,7 @@ final class AnomalyDetector {
                 if (known.stream().noneMatch(one -> explains(one, streak))) {
                     List<ErrorAnomaly> parts =
                             known.stream()
-                                    .filter(one -> keys.containsAll(one.buckets().keySet()))
+                                    .filter(one -> keys.containsAll(one.keys()))
                                     .filter(one -> streak.period().contains(one.period()))
                                     .toList();
                     found.removeAll(parts);
@@ -251,16 +247,13 @@ final class AnomalyDetector {
      * its times and be blamed for it. A single error has an anomaly of its own.
      */
     private void addIncreased(SeriesKey subject, List<SeriesKey> keys, ChangePointSearch.Run run) {
-        Map<String, Occurrences> errors = new HashMap<>();
-        Multimaps.asMap(Multimaps.index(keys, SeriesKey::error))
-                .forEach(
-                        (error, own) ->
-                                errors.put(
-                                        error,
-                                        signalOf(subject, own)
-                                                .occurrences(
-                                                        run.usual().end(), run.from(), run.to())));
-        Set<String> increased = Occurrences.increased(errors);
+        Map<String, Occurrences> errors =
+                Maps.transformValues(
+                        Multimaps.asMap(Multimaps.index(keys, SeriesKey::error)),
+                        own ->
+                                signalOf(subject, own)
+                                        .occurrences(run.usual().end(), periodOf(run)));
+        Set<String> increased = Occurrences.increased(new LinkedHashMap<>(errors));
         if (increased.size() > 1) {
             List<SeriesKey> own =
                     keys.stream().filter(key -> increased.contains(key.error())).toList();
@@ -285,16 +278,12 @@ final class AnomalyDetector {
     }
 
     private void add(SeriesKey subject, List<SeriesKey> keys, ChangePointSearch.Run run) {
-        Baseline failures =
-                Baseline.before(
-                        run.usual().end(),
-                        signalOf(
-                                subject,
-                                keys.stream()
-                                        .filter(key -> key.kind() == SeriesKey.Kind.FAILURES)
-                                        .toList()));
-        boolean fails = extraIn(run, failures) >= FAILING_SHARE * extraIn(run, run.usual());
-        Share any = Share.of(run.usual().limits(), run.from(), run.to());
+        List<SeriesKey> failing =
+                keys.stream().filter(key -> key.kind() == SeriesKey.Kind.FAILURES).toList();
+        Baseline failures = Baseline.before(run.usual().end(), signalOf(subject, failing));
+        double extra = extraIn(run, run.usual());
+        boolean fails = extraIn(run, failures) >= FAILING_SHARE * extra;
+        Share any = run.inside();
         RequestSums bad = any.bad();
         boolean isHarmful =
                 fails
@@ -303,7 +292,7 @@ final class AnomalyDetector {
                         : bad.stored() >= LEAST_OTHER_ERRORS
                                 && any.value() >= OTHER_ERROR_SHARE
                                 && ChangePointSearch.isKnown(run.usual());
-        // Handled errors help to find failures, but are not counted as failures.
+        // Handled errors help to find and rank failures, but are not counted as failures.
         Baseline usual = fails ? failures : run.usual();
         Share inside = Share.of(usual.limits(), run.from(), run.to());
         // The anomaly covers its first and last time step only in part, so the steps between them
@@ -318,7 +307,7 @@ final class AnomalyDetector {
                         usual.limits().buckets(),
                         isHarmful,
                         fails,
-                        extraIn(run, usual),
+                        extra,
                         new Share(usual.all(), usual.bad()),
                         isClearer ? inner : inside);
         found.add(anomaly);
@@ -339,7 +328,7 @@ final class AnomalyDetector {
      */
     private SeriesKey withMainPeer(
             SeriesKey subject, List<SeriesKey> keys, ChangePointSearch.Run run) {
-        double all = run.usual().limits().bad(run.from(), run.to()).stored();
+        double all = run.inside().bad().stored();
         return Multimaps.asMap(Multimaps.index(keys, SeriesKey::peer)).entrySet().stream()
                 .filter(peer -> 2 * series.sum(peer.getValue()).stored(run.from(), run.to()) > all)
                 .findFirst()
@@ -355,8 +344,10 @@ final class AnomalyDetector {
                 .filter(
                         one ->
                                 one.subject().route().isEmpty()
-                                        ? graph.leadsTo(
-                                                own, CallGraph.service(one.subject().service()))
+                                        ? series.graph()
+                                                .leadsTo(
+                                                        own,
+                                                        CallGraph.service(one.subject().service()))
                                         : one.subject().service().equals(key.service())
                                                 && series.isInRoute(key, one.subject().route()))
                 .map(Anomaly::period)
@@ -371,7 +362,7 @@ final class AnomalyDetector {
         Map<SeriesKey, TimeSeries> members = new LinkedHashMap<>();
         long bytes = 0;
         for (SeriesKey key : routes) {
-            TimeSeries one = series.sum(List.of(key));
+            TimeSeries one = series.of(key);
             addDelaysOf(key, Map.of(key, one));
             if (routes.size() <= MAX_POOLED) {
                 members.put(key, one);
@@ -432,7 +423,7 @@ final class AnomalyDetector {
     private Anomaly delayOf(
             SeriesKey subject, Map<SeriesKey, TimeSeries> members, ChangePointSearch.Run run) {
         Baseline usual = run.usual();
-        Share inside = Share.of(usual.limits(), run.from(), run.to());
+        Share inside = run.inside();
         double unusual = 1 - usual.share() / inside.value();
         double added = 0;
         double usualTime = 0;
@@ -445,27 +436,23 @@ final class AnomalyDetector {
                     times.between(start, usual.end())
                             .minus(times.between(start, usual.end(), limit.getValue()));
             TimeSeries requests = series.requestsTo(limit.getKey());
+            // What the slow requests would have taken at their route's usual speed. This gives the
+            // 5 ms in a figure such as "5 ms → 104 ms".
+            RequestSums expected =
+                    new RequestSums(
+                            slow.requests(),
+                            slow.stored(),
+                            slow.requests() * before.meanCalls(),
+                            slow.requests() * before.meanMillis());
+            good = good.plus(expected);
             added +=
                     unusual
                             * (subject.kind() == SeriesKey.Kind.CALLS && slow.calls() > 0
-                                    ? slow.millis()
-                                            * (1
-                                                    - slow.requests()
-                                                            * before.meanCalls()
-                                                            / slow.calls())
-                                    : slow.millis() - slow.requests() * before.meanMillis());
+                                    ? slow.millis() * (1 - expected.calls() / slow.calls())
+                                    : slow.millis() - expected.millis());
             usualTime +=
                     times.between(run.from(), run.to()).requests()
                             * requests.between(start, usual.end()).meanMillis();
-            // Add up what the slow requests would have taken at their route's usual speed. This
-            // gives the 5 ms in a figure such as "5 ms → 104 ms".
-            good =
-                    good.plus(
-                            new RequestSums(
-                                    slow.requests(),
-                                    slow.stored(),
-                                    slow.requests() * before.meanCalls(),
-                                    slow.requests() * before.meanMillis()));
         }
         double storedAdded = added * inside.bad().storedShare();
         boolean isHarmful =

@@ -120,6 +120,10 @@ final class ChangePointSearch {
      * @param score its log-likelihood ratio against the hour before
      */
     record Run(int from, int to, boolean isOver, Baseline usual, int badSteps, double score) {
+        Share inside() {
+            return Share.of(usual.limits(), from, to);
+        }
+
         Run through(Run later) {
             return new Run(
                     from,
@@ -170,9 +174,7 @@ final class ChangePointSearch {
             if (isBad(usual, step, step + 1)) {
                 Run run = growFrom(step, usual);
                 boolean isLong =
-                        !isKnown(run.usual)
-                                && run.usual.limits().bad(run.from, run.to).storedMillis()
-                                        >= longMillis;
+                        !isKnown(run.usual) && run.inside().bad().storedMillis() >= longMillis;
                 if (isLong || (run.score >= SIGNIFICANT && isUnusual(run))) {
                     if (RouteMix.explains(run, SIGNIFICANT)) {
                         // A real slowdown may follow, so go on with a baseline that knows the mix.
@@ -210,7 +212,7 @@ final class ChangePointSearch {
                 && step >= run.to
                 && distorts(run.from, run.to, step)
                 && isBad(run.usual, run.usual.end(), step)
-                && signal.distortsBaseline(Share.of(run.usual.limits(), run.from, run.to).value())
+                && signal.distortsBaseline(run.inside().value())
                 && grid.seconds(run.usual.end(), step)
                         < Math.max(TimeGrid.DAY_SECONDS, 2 * grid.usualSeconds());
     }
@@ -420,7 +422,7 @@ final class ChangePointSearch {
         }
         double both = (bad.requests() + usual.bad().requests()) / (all + usual.all().requests());
         double ratio =
-                evidence(Share.of(limits, run.from, run.to), both, usual)
+                evidence(run.inside(), both, usual)
                         + evidence(new Share(usual.all(), usual.bad()), both, usual);
         if (ratio < SIGNIFICANT) {
             return false;

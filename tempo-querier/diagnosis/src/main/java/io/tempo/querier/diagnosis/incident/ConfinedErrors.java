@@ -40,7 +40,7 @@ final class ConfinedErrors {
         static Group of(Collection<SeriesKey> keys, Anomaly pool, SeriesSet series) {
             long occurrences = 0;
             for (SeriesKey key : keys) {
-                TimeSeries error = series.sum(List.of(key));
+                TimeSeries error = series.of(key);
                 occurrences +=
                         IntStream.range(pool.from(), pool.to())
                                 .filter(step -> error.stored(step, step + 1) > 0)

@@ -81,8 +81,7 @@ record DelayDescriber(
             return wording.repeatedQuery(measured, span.operation());
         }
         Fault fault = detected.fault();
-        List<MissingCalls.Callee> missing =
-                MissingCalls.of(measured, detected.series(), fault.graph());
+        List<MissingCalls.Callee> missing = MissingCalls.of(measured, detected.series());
         if (!missing.isEmpty()) {
             return wording.waitsFor(measured, missing);
         }
@@ -92,7 +91,8 @@ record DelayDescriber(
                         .filter(
                                 one ->
                                         one instanceof DelayAnomaly
-                                                && fault.graph()
+                                                && detected.series()
+                                                        .graph()
                                                         .suspectOf(one.subject())
                                                         .equals(suspect))
                         .map(one -> one.subject().service())

@@ -50,24 +50,25 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
             SeriesSet series, Set<SeriesKey> skipped, long arrivedSecond, long rangeEnd)
             throws InterruptedException {
         TimeGrid grid = series.grid();
-        CallGraph graph = new CallGraph(series);
-        List<Anomaly> anomalies = new ArrayList<>(AnomalyDetector.in(series, graph, skipped));
+
+        List<Anomaly> anomalies = new ArrayList<>(AnomalyDetector.in(series, skipped));
         anomalies.addAll(
                 SilenceDetector.in(
-                        series, graph, Math.clamp(grid.stepOf(arrivedSecond), 0, grid.steps())));
-        return of(Fault.among(anomalies, series, graph), series, rangeEnd);
+                        series, Math.clamp(grid.stepOf(arrivedSecond), 0, grid.steps())));
+        return of(anomalies, series, rangeEnd);
     }
 
     /** Finds errors and slowdowns among the traces of a filter, which may stop without a fault. */
     static List<DetectedIncident> inFiltered(SeriesSet series, long rangeEnd)
             throws InterruptedException {
-        CallGraph graph = new CallGraph(series);
-        List<Anomaly> anomalies = AnomalyDetector.in(series, graph, Set.of());
-        return of(Fault.among(anomalies, series, graph), series, rangeEnd);
+
+        return of(AnomalyDetector.in(series, Set.of()), series, rangeEnd);
     }
 
-    private static List<DetectedIncident> of(List<Fault> faults, SeriesSet series, long rangeEnd) {
-        return faults.stream().map(fault -> of(fault, series, rangeEnd)).toList();
+    private static List<DetectedIncident> of(List<Anomaly> found, SeriesSet series, long rangeEnd) {
+        return Fault.among(found, series).stream()
+                .map(fault -> of(fault, series, rangeEnd))
+                .toList();
     }
 
     private static DetectedIncident of(Fault fault, SeriesSet series, long rangeEnd) {
@@ -105,7 +106,7 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
     /** Returns the environment of the affected services; "" if they state none, or several. */
     String environment() {
         List<String> all =
-                series.deploymentsOf(cause().buckets().keySet()).stream()
+                series.deploymentsOf(cause().keys()).stream()
                         .map(Deployment::environment)
                         .distinct()
                         .toList();
@@ -132,14 +133,10 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
         ToDoubleFunction<SeriesSet> affected;
         if (cause instanceof ErrorAnomaly) {
             // The incident may claim any error of its services.
+            Set<String> services = failingServices();
             List<SeriesKey> errors =
-                    failingServices().stream()
-                            .flatMap(
-                                    service ->
-                                            series
-                                                    .ofAllEnvironments()
-                                                    .keysOf(service, key -> key.kind().isError())
-                                                    .stream())
+                    series.ofAllEnvironments().keys().stream()
+                            .filter(key -> key.kind().isError() && services.contains(key.service()))
                             .toList();
             int from = series.grid().stepOf(start);
             int to = series.grid().stepOf(end) + 1;
@@ -241,7 +238,7 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
         TimeSeries requests =
                 switch (worst) {
                     case ErrorAnomaly _, DelayAnomaly _ -> series.requestsTo(subject);
-                    case SilenceAnomaly _ -> series.sum(worst.buckets().keySet());
+                    case SilenceAnomaly _ -> series.sum(worst.keys());
                 };
         return !isOngoing
                 && (worst.isOver()

@@ -12,7 +12,8 @@ import java.util.Map;
  *
  * @param fails whether the error fails requests, as opposed to an error that is handled, or that
  *     only refuses a request
- * @param extraRequests the requests with the error beyond those that the baseline predicts
+ * @param extraRequests the requests with the error beyond those that the baseline predicts. Unlike
+ *     the shares and the buckets of failures, it includes those that handled the error
  */
 record ErrorAnomaly(
         SeriesKey subject,

@@ -108,7 +108,7 @@ final class ErrorClaims {
                 rivals.stream()
                         .flatMap(rival -> rival.fault().anomalies().stream())
                         .filter(one -> one.scope() == Anomaly.Scope.POOL)
-                        .flatMap(pool -> pool.buckets().keySet().stream())
+                        .flatMap(pool -> pool.keys().stream())
                         .map(key -> new Operation(key.service(), key.operation()))
                         .collect(Collectors.toSet());
         // Only a service's earliest sum has none of the fault's own errors before it.
@@ -265,14 +265,12 @@ final class ErrorClaims {
         return confirmed > 0
                 && (!time.isEverything()
                         || confirmed
-                                >= CONFIRMED_SHARE
-                                        * inTime(
-                                                incident.series().sum(anomaly.buckets().keySet())));
+                                >= CONFIRMED_SHARE * inTime(incident.series().sum(anomaly.keys())));
     }
 
     /** Returns the errors that an anomaly's series count, under their keys in whole traces. */
     List<CountedError> errorsOf(Anomaly anomaly) {
-        Set<SeriesKey> keys = anomaly.buckets().keySet();
+        Set<SeriesKey> keys = anomaly.keys();
         List<CountedError> errors = new ArrayList<>();
         for (SeriesKey key : keys) {
             if (byId.containsKey(key.error())) {

@@ -99,14 +99,13 @@ final class ErrorRates {
     private boolean isUsual(TimeSeries errors, Anomaly anomaly) {
         TimeSeries requests = series.requestsTo(anomaly.subject().ofAllRoutes());
         ErrorSignal signal = new ErrorSignal(List.of(), errors, requests);
-        return signal.occurrences(anomaly.from(), anomaly.from(), anomaly.to()).trend()
-                == Trend.USUAL;
+        return signal.occurrences(anomaly.from(), anomaly.period()).trend() == Trend.USUAL;
     }
 
     /** Returns one key, without a route, for each error that is unusual in a pool's time. */
     Set<SeriesKey> unusualErrorsOf(Anomaly pool) {
-        return pool.buckets().keySet().stream()
-                .filter(key -> series.sum(List.of(key)).stored(pool.from(), pool.to()) > 0)
+        return pool.keys().stream()
+                .filter(key -> series.of(key).stored(pool.from(), pool.to()) > 0)
                 .map(key -> key.ofAllRoutes().as(SeriesKey.Kind.FAILURES))
                 .distinct()
                 .filter(key -> !isUsual(key.error(), pool))
@@ -119,7 +118,7 @@ final class ErrorRates {
      * least 1.
      */
     double dispersion(Anomaly pool) {
-        TimeSeries all = series.sum(pool.buckets().keySet());
+        TimeSeries all = series.sum(pool.keys());
         int stride = Math.ceilDiv(pool.to() - pool.from(), DISPERSION_PERIODS);
         List<Double> factors = new ArrayList<>();
         for (SeriesKey key : unusualErrorsOf(pool)) {
@@ -143,10 +142,7 @@ final class ErrorRates {
     /** Returns whether some of the errors that an anomaly adds up cause nearly all of its harm. */
     boolean explain(Predicate<String> errors, Anomaly sum) {
         TimeSeries part =
-                series.sum(
-                        sum.buckets().keySet().stream()
-                                .filter(key -> errors.test(key.error()))
-                                .toList());
+                series.sum(sum.keys().stream().filter(key -> errors.test(key.error())).toList());
         return part.between(sum.from(), sum.to()).requests() >= EXPLAINED_SHARE * sum.harm();
     }
 }

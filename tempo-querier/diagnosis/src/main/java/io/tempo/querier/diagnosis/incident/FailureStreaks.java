@@ -132,7 +132,7 @@ final class FailureStreaks {
             return Optional.empty();
         }
         List<SeriesKey> seen =
-                keys.stream().filter(key -> series.sum(List.of(key)).stored(from, to) > 0).toList();
+                keys.stream().filter(key -> series.of(key).stored(from, to) > 0).toList();
         SeriesKey any = seen.getFirst();
         // The streak goes on at least until the next run is due and has ended.
         int slack = (int) (3 * interval / 2 / grid.stepSeconds());

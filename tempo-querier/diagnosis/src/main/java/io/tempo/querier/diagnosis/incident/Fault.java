@@ -67,9 +67,9 @@ final class Fault {
      * Groups the anomalies of a set of series by their common cause. Each group has at least one
      * anomaly that would be an incident by itself.
      */
-    static List<Fault> among(List<Anomaly> found, SeriesSet series, CallGraph graph) {
+    static List<Fault> among(List<Anomaly> found, SeriesSet series) {
         ErrorRates rates = new ErrorRates(series);
-        ErrorPools pools = new ErrorPools(series, graph, rates, found);
+        ErrorPools pools = new ErrorPools(series, rates, found);
         List<Anomaly> anomalies = Stream.concat(found.stream(), pools.all().stream()).toList();
         List<Fault> faults = new ArrayList<>();
         IdentityHashMap<Anomaly, Fault> faultOf = new IdentityHashMap<>();
@@ -88,7 +88,7 @@ final class Fault {
                 known.get().anomalies.add(anomaly);
                 faultOf.put(anomaly, known.get());
             } else if (anomaly.isHarmful()) {
-                faults.add(new Fault(graph, anomalies, anomaly));
+                faults.add(new Fault(series.graph(), anomalies, anomaly));
                 faultOf.put(anomaly, faults.getLast());
             }
         }
@@ -165,7 +165,7 @@ final class Fault {
         return anomalies.stream()
                 .filter(one -> one instanceof ErrorAnomaly && one.isHarmful() && one.overlaps(sum))
                 .filter(one -> one.scope().compareTo(sum.scope()) < 0)
-                .flatMap(one -> one.buckets().keySet().stream())
+                .flatMap(one -> one.keys().stream())
                 .filter(sum.buckets()::containsKey)
                 .map(SeriesKey::error)
                 .collect(Collectors.toSet());
@@ -310,12 +310,8 @@ final class Fault {
                 && cause.equals(other)) {
             // A failure does not explain why requests to other routes are refused.
             Set<String> routes =
-                    known.buckets().keySet().stream()
-                            .map(SeriesKey::route)
-                            .collect(Collectors.toSet());
-            return next.buckets().keySet().stream()
-                    .map(SeriesKey::route)
-                    .anyMatch(routes::contains);
+                    known.keys().stream().map(SeriesKey::route).collect(Collectors.toSet());
+            return next.keys().stream().map(SeriesKey::route).anyMatch(routes::contains);
         }
         return known.subject().service().equals(next.subject().service())
                 || graph.leadsTo(cause, other)
@@ -550,7 +546,7 @@ final class Fault {
     private static boolean isPooledIn(Anomaly one, Anomaly pool) {
         return pool.scope() == Anomaly.Scope.POOL
                 && pool.overlaps(one)
-                && pool.buckets().keySet().containsAll(one.buckets().keySet());
+                && pool.keys().containsAll(one.keys());
     }
 
     /** Returns every service or dependency to which a harmful anomaly of this fault points. */
@@ -568,10 +564,6 @@ final class Fault {
     boolean isAlike(Fault other) {
         Anomaly next = other.worst();
         return main().anyMatch(own -> own.hasSubjectOf(next) || isPartOf(own, next));
-    }
-
-    CallGraph graph() {
-        return graph;
     }
 
     /**

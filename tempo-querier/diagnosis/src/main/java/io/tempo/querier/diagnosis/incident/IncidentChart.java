@@ -58,7 +58,7 @@ final class IncidentChart {
     }
 
     private static Measure measureOf(Anomaly anomaly, SeriesSet series) {
-        TimeSeries own = series.sum(anomaly.buckets().keySet());
+        TimeSeries own = series.sum(anomaly.keys());
         String route = anomaly.subject().route();
         String of = route.isEmpty() ? "" : " of " + route;
         return switch (anomaly) {

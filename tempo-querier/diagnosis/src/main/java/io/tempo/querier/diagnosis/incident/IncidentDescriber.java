@@ -171,9 +171,10 @@ final class IncidentDescriber {
                                                         .equals(cause.subject().service()))
                         .filter(anomaly -> !waitsToRetry(anomaly))
                         .toList();
-        Set<CallGraph.Node> told = new HashSet<>(List.of(fault.graph().suspectOf(cause.subject())));
+        Set<CallGraph.Node> told =
+                new HashSet<>(List.of(detected.series().graph().suspectOf(cause.subject())));
         for (Anomaly anomaly : others) {
-            CallGraph.Node suspect = fault.graph().suspectOf(anomaly.subject());
+            CallGraph.Node suspect = detected.series().graph().suspectOf(anomaly.subject());
             if (lines.size() < MAX_CONSEQUENCES
                     && !told.contains(suspect)
                     && (!(anomaly instanceof ErrorAnomaly) || errors.isConfirmed(anomaly))) {
@@ -198,18 +199,15 @@ final class IncidentDescriber {
             return false;
         }
         SeriesSet series = detected.series();
-        double furtherCalls = 0;
-        for (SeriesKey key :
-                series.keysOf(
-                        subject.service(),
-                        one ->
-                                one.kind() == SeriesKey.Kind.CALLS
-                                        && series.isInRoute(one, subject.route()))) {
-            TimeSeries calls = series.sum(List.of(key));
-            RequestSums inside = calls.between(delay.from(), delay.to());
-            double usual = calls.between(delay.from() - TimeGrid.USUAL, delay.from()).meanCalls();
-            furtherCalls += inside.calls() - inside.requests() * Math.max(1, usual);
-        }
-        return 2 * furtherCalls >= delay.slow().requests();
+        return series.keysOf(subject.service(), key -> key.kind() == SeriesKey.Kind.CALLS).stream()
+                .filter(key -> series.isInRoute(key, subject.route()))
+                .map(series::of)
+                .anyMatch(calls -> 2 * furtherCalls(calls, delay) >= delay.slow().requests());
+    }
+
+    private static double furtherCalls(TimeSeries calls, Anomaly delay) {
+        RequestSums inside = calls.between(delay.from(), delay.to());
+        double usual = calls.between(delay.from() - TimeGrid.USUAL, delay.from()).meanCalls();
+        return inside.calls() - inside.requests() * Math.max(1, usual);
     }
 }

@@ -56,7 +56,7 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
 
     static IncidentText of(DetectedIncident detected) {
         return new IncidentText(
-                detected.fault().graph(),
+                detected.series().graph(),
                 ServiceNamer.shortener(detected.series().ofAllEnvironments().services()),
                 detected.series().grid());
     }

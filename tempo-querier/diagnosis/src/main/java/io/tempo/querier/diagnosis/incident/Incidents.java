@@ -445,8 +445,7 @@ public final class Incidents {
     }
 
     private static boolean hadRequests(SeriesSet series, Anomaly silence) {
-        return series.sum(silence.buckets().keySet())
-                        .stored(silence.from() - TimeGrid.USUAL, silence.from())
+        return series.sum(silence.keys()).stored(silence.from() - TimeGrid.USUAL, silence.from())
                 > 0;
     }
 

@@ -36,7 +36,7 @@ final class MissingCalls {
 
     private MissingCalls() {}
 
-    static List<Callee> of(DelayAnomaly delay, SeriesSet series, CallGraph graph) {
+    static List<Callee> of(DelayAnomaly delay, SeriesSet series) {
         SeriesKey subject = delay.subject();
         if (subject.kind() != SeriesKey.Kind.OWN_CODE || subject.route().isEmpty()) {
             return List.of();
@@ -55,13 +55,13 @@ final class MissingCalls {
                 .stream()
                 .filter(
                         key -> {
-                            TimeSeries calls = series.sum(List.of(key));
+                            TimeSeries calls = series.of(key);
                             RequestSums usual = calls.between(first, delay.from());
                             double made = calls.between(delay.from(), delay.to()).calls();
                             return usual.requests() >= ALWAYS * before
                                     && usual.calls() / before * inside - made >= least;
                         })
-                .map(graph::suspectOf)
+                .map(series.graph()::suspectOf)
                 .filter(node -> !node.equals(CallGraph.service(subject.service())))
                 .distinct()
                 .sorted(Comparator.comparing(node -> !node.isService()))
@@ -79,7 +79,7 @@ final class MissingCalls {
             CallGraph.Node callee, DelayAnomaly delay, SeriesSet series, double scale) {
         ToDoubleFunction<SeriesKey> lost =
                 key -> {
-                    TimeSeries requests = series.sum(List.of(key));
+                    TimeSeries requests = series.of(key);
                     return scale
                                     * requests.between(delay.from() - TimeGrid.USUAL, delay.from())
                                             .requests()

@@ -6,7 +6,6 @@ import com.google.common.collect.TreeRangeSet;
 import com.google.common.math.Quantiles;
 
 import io.tempo.core.index.facts.SeriesKey;
-import io.tempo.querier.diagnosis.incident.series.CallGraph;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 
@@ -43,14 +42,14 @@ final class PoolSearch {
             Comparator.comparingDouble(pool -> -pool.harm());
 
     private final SeriesSet series;
-    private final CallGraph graph;
+
     private final ErrorRates rates;
     private final Set<String> errorsWithAnomaly;
 
     /** Prepares a search around the anomalies of single errors. */
-    PoolSearch(SeriesSet series, CallGraph graph, ErrorRates rates, List<Anomaly> singles) {
+    PoolSearch(SeriesSet series, ErrorRates rates, List<Anomaly> singles) {
         this.series = series;
-        this.graph = graph;
+
         this.rates = rates;
         errorsWithAnomaly =
                 singles.stream()
@@ -217,7 +216,7 @@ final class PoolSearch {
             // Consecutive faults can share a step.
             return false;
         }
-        TimeSeries all = series.sum(pool.buckets().keySet());
+        TimeSeries all = series.sum(pool.keys());
         TimeSeries requests = series.requestsTo(pool.subject());
         double rateOutside =
                 (all.stored(pool.from(), pool.to()) - all.stored(from, to))
@@ -227,13 +226,13 @@ final class PoolSearch {
                                         - requests.stored(from, to));
         double smaller =
                 Math.min(
-                        series.sum(one.buckets().keySet()).stored(from, to),
-                        series.sum(other.buckets().keySet()).stored(from, to));
+                        series.sum(one.keys()).stored(from, to),
+                        series.sum(other.keys()).stored(from, to));
         return all.stored(from, to) - rateOutside * requests.stored(from, to) < smaller / 2;
     }
 
     private List<Anomaly> detect(SeriesKey subject, List<SeriesKey> keys, int from, int to) {
-        return AnomalyDetector.inSum(series, graph, subject, keys).stream()
+        return AnomalyDetector.inSum(series, subject, keys).stream()
                 .filter(pool -> pool.isHarmful() && pool.kind() == Anomaly.Kind.FAILURES)
                 .filter(pool -> pool.from() < to && from < pool.to())
                 .sorted(WORST_FIRST)

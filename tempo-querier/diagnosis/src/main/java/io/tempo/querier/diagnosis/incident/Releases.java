@@ -1,7 +1,5 @@
 package io.tempo.querier.diagnosis.incident;
 
-import com.google.common.collect.Maps;
-
 import io.tempo.core.index.facts.Deployment;
 import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
@@ -9,9 +7,11 @@ import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Finds the release behind an anomaly: the service version in which most of its failed or slow
@@ -34,24 +34,16 @@ final class Releases {
     private Releases() {}
 
     static Optional<IncidentReport.Release> behind(Anomaly anomaly, SeriesSet series) {
-        List<Deployment> deployments = series.deploymentsOf(anomaly.buckets().keySet());
+        List<Deployment> deployments = series.deploymentsOf(anomaly.keys());
         int end = Math.min(anomaly.to(), after(anomaly, TimeGrid.SLICE));
-        Map<Deployment, Double> bad =
-                Maps.toMap(
-                        deployments,
-                        deployment ->
-                                anomaly.buckets().entrySet().stream()
-                                        .mapToDouble(
-                                                limit ->
-                                                        series.sum(
-                                                                        List.of(limit.getKey()),
-                                                                        deployment::equals)
-                                                                .between(
-                                                                        anomaly.from(),
-                                                                        end,
-                                                                        limit.getValue())
-                                                                .requests())
-                                        .sum());
+        Map<Deployment, Double> bad = new HashMap<>();
+        for (Deployment deployment : deployments) {
+            for (var limit : anomaly.buckets().entrySet()) {
+                TimeSeries own = series.sum(List.of(limit.getKey()), deployment::equals);
+                double requests = own.between(anomaly.from(), end, limit.getValue()).requests();
+                bad.merge(deployment, requests, Double::sum);
+            }
+        }
         double all = bad.values().stream().mapToDouble(Double::doubleValue).sum();
         return deployments.stream()
                 .filter(one -> !one.version().isEmpty() && all > 0 && bad.get(one) >= MOST * all)
@@ -74,12 +66,9 @@ final class Releases {
         List<SeriesKey> routes =
                 series.keysOf(anomaly.subject().service(), key -> key.kind().isTraffic());
         TimeSeries own = series.sum(routes, affected::equals);
-        TimeSeries others =
-                series.sum(
-                        routes,
-                        one ->
-                                one.environment().equals(affected.environment())
-                                        && !one.equals(affected));
+        Predicate<Deployment> isOther =
+                one -> one.environment().equals(affected.environment()) && !one.equals(affected);
+        TimeSeries others = series.sum(routes, isOther);
         // Find the start of the version's latest deployment, since it may have run earlier and been
         // rolled back.
         int first = anomaly.to();
@@ -106,10 +95,7 @@ final class Releases {
         }
         int end = latest;
         return series.deploymentsOf(routes).stream()
-                .filter(
-                        one ->
-                                one.environment().equals(affected.environment())
-                                        && !one.equals(affected))
+                .filter(isOther)
                 .max(
                         Comparator.comparingDouble(
                                 one ->

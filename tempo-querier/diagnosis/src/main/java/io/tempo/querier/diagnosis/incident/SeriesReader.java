@@ -62,7 +62,7 @@ final class SeriesReader {
 
     private SeriesSet of(TimeGrid grid, List<SeriesList> lists) {
         Stream<SeriesSet.Term> terms = lists.stream().flatMap(SeriesSet::termsOf);
-        return new SeriesSet(grid, terms, session::holdJoin);
+        return SeriesSet.of(grid, terms, session::holdJoin);
     }
 
     private SeriesList routes(long start, long end, int step) throws InterruptedException {

@@ -211,7 +211,7 @@ final class SeverityRules {
     private double longestPause(SilenceAnomaly silence) throws InterruptedException {
         SeriesSet series = history.series();
         TimeGrid grid = series.grid();
-        TimeSeries requests = series.sum(silence.buckets().keySet());
+        TimeSeries requests = series.sum(silence.keys());
         TimeSeries ofTenant = series.ofAllEnvironments().allRequests();
         int first = grid.stepOf(silence.period().startSecond() - HISTORY_SECONDS);
         // The step before a silence may already be part of it.

@@ -25,8 +25,7 @@ final class SilenceDescriber {
         Fault fault = detected.fault();
         // Ignore the first and the last time step, in which traffic had stopped for only part of
         // the time.
-        boolean isTotal =
-                series.sum(cause.buckets().keySet()).stored(cause.from() + 1, cause.to() - 1) == 0;
+        boolean isTotal = series.sum(cause.keys()).stored(cause.from() + 1, cause.to() - 1) == 0;
         String service = cause.subject().service();
         List<SeriesKey> probes =
                 series.keys().stream()
@@ -36,11 +35,11 @@ final class SilenceDescriber {
         boolean hasProbes = series.sum(probes).stored(cause.from() + 1, cause.to() - 1) > 0;
         SeriesKey busiest =
                 Collections.max(
-                        cause.buckets().keySet(),
+                        cause.keys(),
                         Comparator.comparing((SeriesKey key) -> !key.isProbe())
                                 .thenComparingDouble(
                                         key ->
-                                                series.sum(List.of(key))
+                                                series.of(key)
                                                         .stored(
                                                                 cause.from() - TimeGrid.USUAL,
                                                                 cause.from())));

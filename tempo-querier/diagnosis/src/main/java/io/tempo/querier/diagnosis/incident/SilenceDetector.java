@@ -63,7 +63,7 @@ final class SilenceDetector {
 
     private final SeriesSet series;
     private final TimeGrid grid;
-    private final CallGraph graph;
+
     private final int steps;
     private final List<SilenceAnomaly> found = new ArrayList<>();
 
@@ -88,8 +88,8 @@ final class SilenceDetector {
         double between(int from, int to);
     }
 
-    private SilenceDetector(SeriesSet series, CallGraph graph, int steps) {
-        this.graph = graph;
+    private SilenceDetector(SeriesSet series, int steps) {
+
         this.series = series;
         this.grid = series.grid();
         this.steps = steps;
@@ -99,8 +99,8 @@ final class SilenceDetector {
      * Returns the periods in which traffic stopped, within the first {@code steps} time steps. All
      * spans of these steps must have arrived.
      */
-    static List<SilenceAnomaly> in(SeriesSet series, CallGraph graph, int steps) {
-        SilenceDetector search = new SilenceDetector(series, graph, steps);
+    static List<SilenceAnomaly> in(SeriesSet series, int steps) {
+        SilenceDetector search = new SilenceDetector(series, steps);
 
         if (series.services().size() > 1) {
             search.addRequests(
@@ -202,7 +202,7 @@ final class SilenceDetector {
                                 false,
                                 producers.isEmpty() ? consumer : queues.getFirst(),
                                 List.of(consumer),
-                                series.sum(List.of(consumer)),
+                                series.of(consumer),
                                 producers.isEmpty()
                                         ? time
                                         : (from, to) -> sent.between(from, to).calls())));
@@ -333,7 +333,7 @@ final class SilenceDetector {
         TimeGrid grid = history.grid();
         long start = silence.period().startSecond() - TimeGrid.DAY_SECONDS;
         long margin = Math.max(TimeGrid.COARSE_SECONDS, 2L * silence.period().grid().stepSeconds());
-        TimeSeries requests = history.sum(silence.buckets().keySet());
+        TimeSeries requests = history.sum(silence.keys());
         double before =
                 requests.stored(grid.stepOf(start - 3 * margin), grid.stepOf(start - margin));
         double after =
@@ -375,7 +375,9 @@ final class SilenceDetector {
                                                 key.kind() == SeriesKey.Kind.CALLS
                                                         && !key.isProbe()
                                                         && !key.service().equals(silent.name())
-                                                        && graph.suspectOf(key).equals(silent))
+                                                        && series.graph()
+                                                                .suspectOf(key)
+                                                                .equals(silent))
                                 .toList());
         double usual = calls.between(first, from).calls();
         return traffic.subject.kind() == SeriesKey.Kind.REQUESTS

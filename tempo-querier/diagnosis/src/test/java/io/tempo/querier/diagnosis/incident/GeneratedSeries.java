@@ -104,7 +104,7 @@ final class GeneratedSeries {
     }
 
     private SeriesSet on(TimeGrid grid) {
-        return new SeriesSet(
+        return SeriesSet.of(
                 grid,
                 Stream.concat(
                         parts.stream().map(GeneratedSeries::term),

@@ -54,14 +54,15 @@ public record ErrorSignal(List<SeriesKey> keys, TimeSeries errors, TimeSeries re
         return Maps.toMap(keys, _ -> 0);
     }
 
-    /** Compares the errors of some steps with the hour that ends before {@code baselineEnd}. */
-    public Occurrences occurrences(int baselineEnd, int from, int to) {
+    /** Compares the errors of a period with the hour that ends before {@code baselineEnd}. */
+    public Occurrences occurrences(int baselineEnd, Period period) {
+        Share now = Share.of(this, period.from(), period.to());
         Baseline usual = Baseline.before(baselineEnd, this);
         return new Occurrences(
-                bad(from, to).requests(),
-                all(from, to).requests(),
+                now.bad().requests(),
+                now.all().requests(),
                 usual.bad().requests(),
                 usual.all().requests(),
-                bad(from, to).plus(usual.bad()).storedShare());
+                now.bad().plus(usual.bad()).storedShare());
     }
 }

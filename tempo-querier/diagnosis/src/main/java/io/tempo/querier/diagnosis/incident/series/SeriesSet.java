@@ -52,6 +52,7 @@ public final class SeriesSet {
 
     private final LongConsumer memory;
     private long trafficBytes;
+    private CallGraph graph;
 
     /** The set of which this is one environment; null if it has all. */
     private final SeriesSet whole;
@@ -83,16 +84,10 @@ public final class SeriesSet {
      * @param memory is told how many bytes the {@link TimeSeries} that are built from this set
      *     currently take, and throws if the query may not use that much memory
      */
-    public SeriesSet(TimeGrid grid, Stream<Term> all, LongConsumer memory) {
-        this(grid, all.toList(), memory);
-    }
-
-    private SeriesSet(TimeGrid grid, List<Term> all, LongConsumer memory) {
-        this(grid, all, new Streams(grid, all), memory);
-    }
-
-    private SeriesSet(TimeGrid grid, List<Term> all, Streams streams, LongConsumer memory) {
-        this(grid, indexed(all, streams), streams, memory, null, null);
+    public static SeriesSet of(TimeGrid grid, Stream<Term> terms, LongConsumer memory) {
+        List<Term> all = terms.toList();
+        Streams streams = new Streams(grid, all);
+        return new SeriesSet(grid, indexed(all, streams), streams, memory, null, null);
     }
 
     private SeriesSet(
@@ -192,6 +187,13 @@ public final class SeriesSet {
         return whole == null ? this : whole;
     }
 
+    public CallGraph graph() {
+        if (graph == null) {
+            graph = new CallGraph(this);
+        }
+        return graph;
+    }
+
     public TimeGrid grid() {
         return grid;
     }
@@ -241,6 +243,10 @@ public final class SeriesSet {
 
     public List<SeriesKey> keysOf(String service, Predicate<SeriesKey> test) {
         return byService.getOrDefault(service, List.of()).stream().filter(test).toList();
+    }
+
+    public TimeSeries of(SeriesKey key) {
+        return sum(List.of(key));
     }
 
     /** Adds up the time series with the given {@link #keys}, over all versions and environments. */

@@ -26,7 +26,7 @@ public final class SlowestSeries {
         List<Ranked> ranked = new ArrayList<>();
         for (SeriesKey key : series.keys()) {
             if (key.kind().hasBuckets()) {
-                ranked.add(rank(key, series.sum(List.of(key)), series.grid().steps()));
+                ranked.add(rank(key, series.of(key), series.grid().steps()));
             }
         }
         ranked.sort(Comparator.comparingDouble(Ranked::addedMillis).reversed());
