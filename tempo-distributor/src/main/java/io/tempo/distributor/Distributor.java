@@ -21,6 +21,7 @@ import io.tempo.core.tasks.RateLimitedLogger;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -34,6 +35,7 @@ import java.util.function.LongSupplier;
  */
 public final class Distributor {
 
+    private static final String RATE_LIMITED = "rate_limited";
     private static final Receipt NO_SPANS = new Receipt(0, "the request contains no spans");
 
     private final SpanSink sink;
@@ -249,7 +251,7 @@ public final class Distributor {
         RequestException refuse(RequestException failure) {
             transport.refused().increment(attempts.spans);
             metrics.pushDuration.record(System.nanoTime() - beganNanos, TimeUnit.NANOSECONDS);
-            attempts.counts.refusedAll(failure.getMessage());
+            attempts.counts.refusedAll(failure.getMessage(), attempts.reason(failure));
             attempts.discard(failure);
             warnings.warn(
                     List.of(attempts.tenant, failure.code()),
@@ -295,7 +297,7 @@ public final class Distributor {
             if (withinRate) {
                 return false;
             }
-            tenantLimit = Optional.of("rate_limited");
+            tenantLimit = Optional.of(RATE_LIMITED);
             acquireRate(tenant, limiters, limits.apply(tenant), bytes);
             tenantLimit = Optional.empty();
             withinRate = true;
@@ -359,6 +361,17 @@ public final class Distributor {
             }
             message.append(count).append(' ').append(noun).append(count == 1 ? "" : "s").append(" refused as ");
             message.append(reason).append(": ").append(example);
+        }
+
+        /** Why the last attempt failed, for people who cannot send the request again. */
+        String reason(RequestException failure) {
+            if (!failure.isTemporary() || !tenantLimit.equals(Optional.of(RATE_LIMITED))) {
+                return failure.getMessage();
+            }
+            return String.format(
+                    Locale.ROOT,
+                    "the rate limit of %,d bytes per second is exceeded (ingestion.rate_limit_bytes)",
+                    limits.apply(tenant).ownRateBytes());
         }
 
         /** No further attempt follows. */

@@ -42,6 +42,10 @@ final class ServiceSpanCounts {
         volatile long lastLogsMillis;
         volatile Refusal lastRefusal;
 
+        ServiceTotals.Counts totals() {
+            return new ServiceTotals.Counts(received.sum(), bytes.sum(), refused.sum());
+        }
+
         void writeTo(ObjectNode json) {
             json.put("receivedSpans", received.sum())
                     .put("refusedSpans", refused.sum())
@@ -62,6 +66,7 @@ final class ServiceSpanCounts {
 
     private final Instant since = Instant.ofEpochMilli(System.currentTimeMillis());
     private final Counts total = new Counts();
+    private final Map<TenantId, Counts> tenants = RecentTenants.newMap();
     private ServiceTotals lastTotals = ServiceTotals.NONE;
     private final Cache<Service, Counts> services =
             Caffeine.newBuilder().maximumSize(MAX_SERVICES).executor(Runnable::run).build();
@@ -92,11 +97,13 @@ final class ServiceSpanCounts {
         private final int[] spans;
         private final String[] names;
         private final Counts[] counts;
+        private final Counts ofTenant;
         private final boolean countsSpans;
 
         private Request(TenantId tenant, SpanBatch batch, boolean countsSpans) {
             this.batch = batch;
             this.countsSpans = countsSpans;
+            ofTenant = tenants.computeIfAbsent(tenant, _ -> new Counts());
             spans = new int[batch.resourceCount()];
             names = new String[spans.length];
             counts = new Counts[spans.length];
@@ -118,6 +125,7 @@ final class ServiceSpanCounts {
                 receive(counts[r], spans[r]);
             }
             receive(total, batch.spanCount() + (long) batch.rejectedSpans());
+            receive(ofTenant, batch.spanCount() + (long) batch.rejectedSpans());
         }
 
         private void receive(Counts of, long received) {
@@ -138,18 +146,19 @@ final class ServiceSpanCounts {
             }
         }
 
-        void refusedAll(String message) {
+        /** The message is for the sender, and the reason is {@link ServiceTotals.Tenant}'s. */
+        void refusedAll(String message, String reason) {
             for (int r = 0; r < spans.length; r++) {
                 refuse(counts[r], spans[r], message);
-                refuse(total, spans[r], message);
             }
+            refuseInTotal(batch.spanCount() + batch.rejectedSpans(), message, reason);
         }
 
         void refusedInvalid(String message) {
             for (int r = 0; r < spans.length; r++) {
                 refuse(counts[r], batch.rejectedSpans(r), message);
             }
-            refuse(total, batch.rejectedSpans(), message);
+            refuseInTotal(batch.rejectedSpans(), message, message);
         }
 
         /** Spans that the sink does not name count for the first service of the request. */
@@ -159,13 +168,19 @@ final class ServiceSpanCounts {
                     .forEach(s -> refuse(counts[batch.spanResource(s)], 1, message));
             int unnamed = refusal.spans() - refusal.indexes().cardinality();
             refuse(counts[batch.spanResource(0)], unnamed, message);
-            refuse(total, refusal.spans(), message);
+            refuseInTotal(refusal.spans(), message, message);
+        }
+
+        private void refuseInTotal(int refused, String message, String reason) {
+            // The total last, since a snapshot is renewed only when it changes.
+            refuse(ofTenant, refused, reason);
+            refuse(total, refused, message);
         }
 
         private void refuse(Counts of, int refused, String message) {
             if (countsSpans && refused > 0) {
-                of.refused.add(refused);
                 of.lastRefusal = new Refusal(nowMillis, message);
+                of.refused.add(refused);
             }
         }
     }
@@ -176,19 +191,16 @@ final class ServiceSpanCounts {
         long refused = total.refused.sum();
         if (spans != lastTotals.spans() || refused != lastTotals.refusedSpans()) {
             Map<Service, ServiceTotals.Counts> all = new HashMap<>();
-            services.asMap()
-                    .forEach(
-                            (service, of) ->
-                                    all.put(
-                                            service,
-                                            new ServiceTotals.Counts(
-                                                    of.received.sum(),
-                                                    of.bytes.sum(),
-                                                    of.refused.sum())));
-            Refusal last = total.lastRefusal;
-            lastTotals =
-                    new ServiceTotals(
-                            spans, refused, last == null ? "" : last.message, Map.copyOf(all));
+            services.asMap().forEach((service, of) -> all.put(service, of.totals()));
+            Map<String, ServiceTotals.Tenant> byTenant = new HashMap<>();
+            tenants.forEach(
+                    (tenant, of) ->
+                            byTenant.put(
+                                    tenant.value(),
+                                    new ServiceTotals.Tenant(
+                                            of.totals(),
+                                            of.lastRefusal == null ? "" : of.lastRefusal.message)));
+            lastTotals = new ServiceTotals(spans, refused, Map.copyOf(byTenant), Map.copyOf(all));
         }
         return lastTotals;
     }

@@ -6,12 +6,20 @@ import java.util.Map;
  * What a distributor has received since its start. Immutable.
  *
  * @param spans of all services, also of forgotten ones, and including refused spans
- * @param lastRefusal its message; "" if there was none
+ * @param tenants by ID; each counts also its forgotten services
  */
 public record ServiceTotals(
-        long spans, long refusedSpans, String lastRefusal, Map<Service, Counts> services) {
+        long spans, long refusedSpans, Map<String, Tenant> tenants, Map<Service, Counts> services) {
 
-    public static final ServiceTotals NONE = new ServiceTotals(0, 0, "", Map.of());
+    public static final ServiceTotals NONE = new ServiceTotals(0, 0, Map.of(), Map.of());
+
+    /**
+     * The counts of a tenant.
+     *
+     * @param counts without bytes
+     * @param reason of the last refusal, for users rather than senders; "" if there was none
+     */
+    public record Tenant(Counts counts, String reason) {}
 
     /** A service of a tenant. */
     public record Service(String tenant, String name) {}

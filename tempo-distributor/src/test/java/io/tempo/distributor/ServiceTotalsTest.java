@@ -45,8 +45,17 @@ class ServiceTotalsTest {
         ServiceSpanCounts counts = new ServiceSpanCounts();
 
         counts.received(new TenantId("t"), OtlpScanner.scan(body, 0, body.length))
-                .refusedAll("why");
+                .refusedAll("try again", "why");
 
-        assertThat(counts.totals()).isEqualTo(new ServiceTotals(4, 4, "why", expected));
+        assertThat(counts.totals())
+                .isEqualTo(
+                        new ServiceTotals(
+                                4,
+                                4,
+                                Map.of(
+                                        "t",
+                                        new ServiceTotals.Tenant(
+                                                new ServiceTotals.Counts(4, 0, 4), "why")),
+                                expected));
     }
 }

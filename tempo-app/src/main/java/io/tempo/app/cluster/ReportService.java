@@ -20,8 +20,8 @@ import java.util.function.Predicate;
 /** Receives the reports of other processes. Thread-safe. */
 public final class ReportService extends ReportsGrpc.ReportsImplBase implements AutoCloseable {
 
-    /** Above a report in which each text has its greatest length. */
-    private static final int MAX_REPORT_BYTES = 32 << 10;
+    /** Senders stay below it. Receivers of version 0.12 have the same limit. */
+    static final int MAX_REPORT_BYTES = 32 << 10;
 
     private final Predicate<InstanceReport> receiver;
     private final Set<Session> sessions = ConcurrentHashMap.newKeySet();

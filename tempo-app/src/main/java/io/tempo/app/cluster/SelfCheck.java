@@ -1,14 +1,15 @@
 package io.tempo.app.cluster;
 
 import com.google.common.base.Ascii;
+import com.google.common.collect.Iterables;
 
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.tempo.app.clusterpb.InstanceReport;
-import io.tempo.app.clusterpb.ServiceRate;
 import io.tempo.app.clusterpb.Symptom;
 import io.tempo.app.clusterpb.Symptom.Kind;
+import io.tempo.app.clusterpb.TenantRefusal;
 import io.tempo.app.terminal.Quantity;
 import io.tempo.core.config.Target;
 import io.tempo.core.server.Readiness;
@@ -16,12 +17,12 @@ import io.tempo.distributor.ServiceTotals;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
@@ -38,6 +39,13 @@ public final class SelfCheck {
 
     private static final Duration RATE_WINDOW = Duration.ofMinutes(1);
     private static final Duration LOSS_SHOWN = Duration.ofMinutes(15);
+
+    /** Short, so that the receiver knows when refusals have ended. */
+    private static final Duration REFUSAL_WINDOW = INTERVAL.multipliedBy(2);
+
+    /** For what is added to a report later: the instance's name and its settings. */
+    private static final int IDENTITY_BYTES = 4096;
+
     private static final int TOP_SERVICES = 20;
     private static final int MAX_DETAIL_LENGTH = 400;
     private static final double FULL = 0.85;
@@ -113,10 +121,14 @@ public final class SelfCheck {
             long cpuNanos,
             double work,
             double refused,
-            double discarded,
             double lagSeconds,
-            ServiceTotals services,
-            OutcomeCheck.Requests requests) {}
+            SpanCounts spans,
+            OutcomeCheck.Requests requests) {
+
+        double secondsSince(Sample old) {
+            return Math.max(1, uptime.minus(old.uptime).toMillis() / 1e3);
+        }
+    }
 
     private final Component component;
     private final MeterValues meters;
@@ -131,6 +143,7 @@ public final class SelfCheck {
     private Duration outageEnds = Duration.ZERO;
     private Duration lastWithoutLag = Duration.ZERO;
     private boolean wasStarting;
+    private int refusalTurn;
 
     /** When a counter was last seen to grow. */
     private static final class LastIncrease {
@@ -160,8 +173,7 @@ public final class SelfCheck {
                         0,
                         0,
                         0,
-                        0,
-                        ServiceTotals.NONE,
+                        SpanCounts.NONE,
                         outcomes.requests()));
         lastInOutage = window.getFirst();
     }
@@ -173,7 +185,7 @@ public final class SelfCheck {
         Sample previous = window.getLast();
         Sample now = sample(uptime);
         Sample old = window.getFirst();
-        double seconds = Math.max(1, uptime.minus(old.uptime).toMillis() / 1e3);
+        double seconds = now.secondsSince(old);
         Runtime jvm = Runtime.getRuntime();
         InstanceReport.Builder report =
                 InstanceReport.newBuilder()
@@ -184,7 +196,9 @@ public final class SelfCheck {
                         .setHeapBytes(jvm.totalMemory() - jvm.freeMemory())
                         .setHeapLimitBytes(jvm.maxMemory())
                         .setThroughput(Math.max(0, now.work - old.work) / seconds)
-                        .addAllServices(topServices(old.services, now.services, seconds));
+                        .addAllServices(
+                                Iterables.limit(
+                                        now.spans.ratesSince(old.spans, seconds), TOP_SERVICES));
         if (!Double.isNaN(now.lagSeconds)) {
             report.setLagSeconds(now.lagSeconds);
         }
@@ -215,6 +229,7 @@ public final class SelfCheck {
                                                         detail.strip().replaceAll("\\s+", " "),
                                                         MAX_DETAIL_LENGTH,
                                                         "…"))));
+        addRefusals(now, report);
         return report;
     }
 
@@ -225,9 +240,8 @@ public final class SelfCheck {
                         sources.cpuNanos.getAsLong(),
                         meters.sum(component.counter()),
                         meters.sum("tempo_receiver_refused_spans"),
-                        meters.sum("tempo_discarded_spans_total"),
                         meters.max("tempo_ingest_group_partition_lag_seconds"),
-                        sources.services.get(),
+                        SpanCounts.of(sources.services.get(), meters),
                         outcomes.requests());
         // Requests for the page cause further reports, which must not make the window grow.
         if (uptime.minus(window.getLast().uptime).compareTo(INTERVAL) >= 0) {
@@ -239,33 +253,27 @@ public final class SelfCheck {
         return now;
     }
 
-    private static List<ServiceRate> topServices(
-            ServiceTotals old, ServiceTotals now, double seconds) {
-        if (old.spans() == now.spans() && old.refusedSpans() == now.refusedSpans()) {
-            return List.of();
+    /** Adds as many as fit. The others come first in the next report. */
+    private void addRefusals(Sample now, InstanceReport.Builder report) {
+        Sample old = window.getFirst();
+        for (Sample sample : window) {
+            old = now.uptime.minus(sample.uptime).compareTo(REFUSAL_WINDOW) >= 0 ? sample : old;
         }
-        List<ServiceRate> rates = new ArrayList<>();
-        now.services()
-                .forEach(
-                        (service, counts) -> {
-                            ServiceTotals.Counts added =
-                                    counts.since(
-                                            old.services()
-                                                    .getOrDefault(
-                                                            service, ServiceTotals.Counts.ZERO));
-                            if (!added.equals(ServiceTotals.Counts.ZERO)) {
-                                rates.add(
-                                        ServiceRate.newBuilder()
-                                                .setTenant(service.tenant())
-                                                .setService(service.name())
-                                                .setSpans(added.spans() / seconds)
-                                                .setBytes(added.bytes() / seconds)
-                                                .setRefusedSpans(added.refusedSpans() / seconds)
-                                                .build());
-                            }
-                        });
-        rates.sort(Comparator.comparingDouble(ServiceRate::getBytes).reversed());
-        return rates.subList(0, Math.min(TOP_SERVICES, rates.size()));
+        List<TenantRefusal> all =
+                now.spans.refusalsSince(old.spans, now.secondsSince(old), SpanCounts.REFUSED_SHARE);
+        int room =
+                ReportService.MAX_REPORT_BYTES
+                        - IDENTITY_BYTES
+                        - report.build().getSerializedSize();
+        for (int i = 0; i < all.size(); i++) {
+            TenantRefusal refusal = all.get((refusalTurn + i) % all.size());
+            room -= refusal.getSerializedSize() + 4; // with its tag and length
+            if (room < 0) {
+                refusalTurn = (refusalTurn + i) % all.size();
+                return;
+            }
+            report.addRefusals(refusal);
+        }
     }
 
     private void checkReadiness(InstanceReport.Builder report, Map<Kind, String> found) {
@@ -333,14 +341,29 @@ public final class SelfCheck {
 
     private void checkSpans(Sample old, Sample now, Map<Kind, String> found) {
         double refused = now.refused - old.refused;
-        if (now.discarded > old.discarded
-                || (refused > 0 && refused > 0.01 * (refused + now.work - old.work))) {
+        if (now.spans.hasDiscardedSince(old.spans)
+                || refused > SpanCounts.REFUSED_SHARE * (refused + now.work - old.work)) {
             found.put(
                     Kind.REFUSED_SPANS,
-                    refused > 0
-                            ? now.services.lastRefusal()
-                            : "tempo_discarded_spans_total has the tenant and the reason");
+                    now.spans.refusalsSince(old.spans, now.secondsSince(old), 0).stream()
+                            .max(Comparator.comparingDouble(TenantRefusal::getBytesPerSecond))
+                            .map(SelfCheck::describe)
+                            .orElse("/status/ingest has the reason"));
         }
+    }
+
+    private static String describe(TenantRefusal refusal) {
+        String text = "for tenant " + refusal.getTenant() + ", " + refusal.getReason();
+        return refusal.getBytesPerSecond() == 0
+                ? text
+                : String.format(
+                        Locale.ROOT,
+                        "%s; %s sends most, %,.0f bytes per second",
+                        text,
+                        refusal.getService().isEmpty()
+                                ? "a service without a name"
+                                : refusal.getService(),
+                        refusal.getBytesPerSecond());
     }
 
     private void checkLosses(Duration uptime, Map<Kind, String> found) {

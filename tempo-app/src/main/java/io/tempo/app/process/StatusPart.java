@@ -1,10 +1,12 @@
 package io.tempo.app.process;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.ServiceRequestContext;
 import com.sun.management.OperatingSystemMXBean;
 
 import io.tempo.app.cluster.ClusterPage;
@@ -12,6 +14,7 @@ import io.tempo.app.cluster.FrontendAddresses;
 import io.tempo.app.cluster.Probes;
 import io.tempo.app.cluster.ProblemHistory;
 import io.tempo.app.cluster.ReceivedReports;
+import io.tempo.app.cluster.RefusalHistory;
 import io.tempo.app.cluster.ReportSender;
 import io.tempo.app.cluster.ReportService;
 import io.tempo.app.cluster.SelfCheck;
@@ -28,8 +31,12 @@ import io.tempo.core.ingest.kafka.LiveStoreStatus;
 import io.tempo.core.peers.MembershipSnapshot;
 import io.tempo.core.peers.remote.PeerClient;
 import io.tempo.core.recent.RecentPartitions;
+import io.tempo.core.server.Access;
 import io.tempo.core.server.BuildInfo;
 import io.tempo.core.server.Readiness;
+import io.tempo.core.server.Refusals;
+import io.tempo.core.server.RequestException;
+import io.tempo.core.server.Requester;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.tasks.Outcomes;
 import io.tempo.core.tasks.PeriodicTask;
@@ -66,6 +73,7 @@ final class StatusPart {
     private final SelfCheck check;
     private final ReceivedReports received;
     private final ProblemHistory history;
+    private final RefusalHistory refusals;
     private final List<Setting> settings;
     private final PeriodicTask task;
     private volatile Supplier<ServiceTotals> services = () -> ServiceTotals.NONE;
@@ -95,6 +103,7 @@ final class StatusPart {
                                 system::getProcessCpuTime,
                                 config.blockBuilder().consumeCycleDuration()));
         history = new ProblemHistory(shell.clock());
+        refusals = new RefusalHistory(shell.clock());
         settings = SharedSettings.of(config);
         received = new ReceivedReports(config.target());
         task =
@@ -134,7 +143,7 @@ final class StatusPart {
     /** Accepts the reports of other processes. */
     void receive(UnreportedInstances others) {
         unreported = others;
-        service = Optional.of(new ReportService(report -> received.add(report, seconds())));
+        service = Optional.of(new ReportService(this::accept));
         shell.grpc(service.get()::register);
     }
 
@@ -163,6 +172,19 @@ final class StatusPart {
                                                 HttpStatus.OK, MediaType.JSON, page(size) + "\n"),
                                 ctx.blockingTaskExecutor());
         shell.operatorRoute("/status/cluster", page);
+        shell.http()
+                .route()
+                .get(shell.config().httpApiPrefix() + "/api/status/refusals")
+                .build(Access.READ.apply(this::refusals));
+    }
+
+    private HttpResponse refusals(ServiceRequestContext ctx, HttpRequest request) {
+        try {
+            return HttpResponse.of(
+                    HttpStatus.OK, MediaType.JSON, refusals.of(Requester.of(ctx).tenants()) + "\n");
+        } catch (RequestException e) {
+            return Refusals.answer(request.headers(), e);
+        }
     }
 
     private ObjectNode page(StoredSize size) {
@@ -199,10 +221,15 @@ final class StatusPart {
         task.start(SelfCheck.INTERVAL);
     }
 
+    private boolean accept(InstanceReport report) {
+        refusals.add(report);
+        return received.add(report, seconds());
+    }
+
     private void publish() {
         topicCheck.run();
         InstanceReport report = report().build();
-        received.add(report, seconds());
+        var _ = accept(report);
         if (hasPage) {
             history.update(received, seconds());
         }

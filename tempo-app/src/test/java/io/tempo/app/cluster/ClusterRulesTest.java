@@ -11,6 +11,7 @@ import io.tempo.app.clusterpb.InstanceReport;
 import io.tempo.app.clusterpb.Setting;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Readiness;
 import io.tempo.core.tasks.Outcomes;
 import io.tempo.distributor.ServiceTotals;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -44,8 +46,10 @@ class ClusterRulesTest {
     private final List<Instance> unreported = new ArrayList<>();
     private ReceivedReports received = new ReceivedReports(Target.QUERY_FRONTEND);
     private long now;
-    private final ProblemHistory history =
-            new ProblemHistory(() -> Instant.parse("2026-01-01T04:30:10Z").plusSeconds(now));
+    private final InstantSource clock =
+            () -> Instant.parse("2026-01-01T04:30:10Z").plusSeconds(now);
+    private final ProblemHistory history = new ProblemHistory(clock);
+    private final RefusalHistory refusals = new RefusalHistory(clock);
 
     private final class Node {
         final MeterRegistry metrics = new SimpleMeterRegistry();
@@ -100,12 +104,14 @@ class ClusterRulesTest {
         }
 
         void report() {
-            received.add(
+            InstanceReport report =
                     check.report(Duration.ofSeconds(now - began))
                             .setInstance(name)
                             .addAllSettings(settings)
-                            .build(),
-                    now);
+                            .build();
+            assertThat(report.getSerializedSize()).isLessThan(ReportService.MAX_REPORT_BYTES);
+            received.add(report, now);
+            refusals.add(report);
         }
     }
 
@@ -737,7 +743,7 @@ class ClusterRulesTest {
                     new ServiceTotals.Service("t", "s" + i),
                     new ServiceTotals.Counts(120, 600 * i, 30));
         }
-        second.services = new ServiceTotals(3600, 900, "", counts);
+        second.services = new ServiceTotals(3600, 900, Map.of(), counts);
         nodes.get("distributor").services = second.services;
         pass(60);
         assertThat(page().path("services")).hasSize(20);
@@ -745,6 +751,77 @@ class ClusterRulesTest {
                 .containsExactly("t", "s30", "4.0", "600.0", "1.0");
         pass(5);
         assertThat(page().path("services")).isEmpty();
+    }
+
+    /** Lets each tenant send 100 spans from one service, of which some are refused. */
+    private void send(Map<String, Integer> refusedByTenant, String reason) {
+        Node node = nodes.get("distributor");
+        Map<String, ServiceTotals.Tenant> tenants = new HashMap<>(node.services.tenants());
+        Map<ServiceTotals.Service, ServiceTotals.Counts> services =
+                new HashMap<>(node.services.services());
+        refusedByTenant.forEach(
+                (tenant, refused) -> {
+                    ServiceTotals.Counts counts =
+                            services.merge(
+                                    new ServiceTotals.Service(tenant, tenant + "-shop"),
+                                    new ServiceTotals.Counts(100, 50_000, refused),
+                                    (a, b) ->
+                                            new ServiceTotals.Counts(
+                                                    a.spans() + b.spans(),
+                                                    a.bytes() + b.bytes(),
+                                                    a.refusedSpans() + b.refusedSpans()));
+                    tenants.put(tenant, new ServiceTotals.Tenant(counts, reason));
+                    node.add("tempo_receiver_refused_spans", refused);
+                    node.add("tempo_receiver_accepted_spans", 100 - refused);
+                });
+        node.services = new ServiceTotals(node.services.spans() + 100, 0, tenants, services);
+    }
+
+    private JsonNode refusalsOf(String tenant) {
+        return refusals.of(List.of(new TenantId(tenant))).path("refusals");
+    }
+
+    @Test
+    void aTenantSeesOnlyItsOwnRefusalsForADay() {
+        pass(120, () -> send(Map.of("limited", 60, "fine", 0, "nearly-fine", 1), "the limit is 5"));
+        assertThat(problems("cause").getFirst())
+                .contains("limited-shop sends most, 10,000 bytes per second", "the limit is 5");
+        pass(600);
+
+        assertThat(refusalsOf("limited").path(0).valueStream().map(JsonNode::asText))
+                .containsExactly(
+                        "limited",
+                        "2026-01-01T04:31:10Z",
+                        "2026-01-01T04:33:15Z",
+                        "the limit is 5",
+                        "limited-shop",
+                        "10000");
+        assertThat(refusalsOf("fine")).isEmpty();
+        assertThat(refusalsOf("nearly-fine")).isEmpty();
+        now += Duration.ofDays(1).toSeconds();
+        assertThat(refusalsOf("limited")).isEmpty();
+    }
+
+    @Test
+    void refusalsOfManyTenantsTakeTurnsInTheReports() {
+        Map<String, Integer> tenants = new HashMap<>();
+        for (int i = 0; i < 500; i++) {
+            tenants.put("tenant-" + i, 100);
+        }
+        pass(60, () -> send(tenants, "a long reason ".repeat(50)));
+        assertThat(tenants.keySet()).allMatch(tenant -> refusalsOf(tenant).size() == 1);
+    }
+
+    @Test
+    void spansThatALiveStoreDiscardsAreReportedToTheirTenant() {
+        nodes.get("live-store")
+                .metrics
+                .counter("tempo_discarded_spans_total", "tenant", "a", "reason", "trace_too_large")
+                .increment();
+        pass(20);
+        assertThat(refusalsOf("a").findValuesAsText("reason"))
+                .containsExactly("they were discarded as trace_too_large");
+        assertThat(problems("cause").getFirst()).contains("tenant a", "trace_too_large");
     }
 
     @Test

@@ -33,6 +33,7 @@ record QueryInterfaces(
                     "/api/echo",
                     "/api/convert",
                     "/api/status/buildinfo",
+                    "/api/status/refusals",
                     "/generator/metrics",
                     "/ui/settings",
                     "/ui/session",

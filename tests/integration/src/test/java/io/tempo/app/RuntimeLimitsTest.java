@@ -37,6 +37,7 @@ final class RuntimeLimitsTest {
                 """
                 overrides:
                   bank: {metrics_generator: {disable_collection: true}}
+                  small: {ingestion: {rate_limit_bytes: 10, burst_size_bytes: 1000}}
                 """);
         String yaml =
                 """
@@ -170,16 +171,37 @@ final class RuntimeLimitsTest {
         assertThat(get(PARTITION)).contains("PartitionActive");
     }
 
+    @Test
+    void onlyATenantItselfIsToldOfItsRateLimit() throws Exception {
+        start();
+        String refusals = "/api/status/refusals";
+        Eventually.until(
+                "spans are refused",
+                () -> status("POST", "/v1/traces", span(), "X-Scope-OrgID", "small") == 429);
+
+        Eventually.passes(
+                "the tenant is told",
+                () ->
+                        assertThat(call("GET", refusals, "", "X-Scope-OrgID", "small").body())
+                                .contains("\"service\":\"cart\"", "limit of 10 bytes per second")
+                                .doesNotContain("again"));
+        assertThat(get(refusals).strip()).isEqualTo("{'refusals':[]}");
+        assertThat(status("GET", refusals, "", "X-Scope-OrgID", "")).isEqualTo(401);
+    }
+
+    private static String span() {
+        return """
+        {'resourceSpans': [{
+          'resource': {'attributes': [{'key': 'service.name', 'value': {'stringValue': 'cart'}}]},
+          'scopeSpans': [{'spans': [{
+            'traceId': '0af7651916cd43dd8448eb211c80319c', 'spanId': 'b7ad6b7169203331',
+            'startTimeUnixNano': '%1$d000000000', 'endTimeUnixNano': '%1$d500000000'}]}]}]}
+        """
+                .formatted(Instant.now().getEpochSecond());
+    }
+
     private void sendAndCount() throws Exception {
-        String span =
-                """
-                {'resourceSpans': [{
-                  'resource': {'attributes': [{'key': 'service.name', 'value': {'stringValue': 'cart'}}]},
-                  'scopeSpans': [{'spans': [{
-                    'traceId': '0af7651916cd43dd8448eb211c80319c', 'spanId': 'b7ad6b7169203331',
-                    'startTimeUnixNano': '%1$d000000000', 'endTimeUnixNano': '%1$d500000000'}]}]}]}
-                """
-                        .formatted(Instant.now().getEpochSecond());
+        String span = span();
         Eventually.until("spans are accepted", () -> status("POST", "/v1/traces", span) == 200);
         assertThat(get("/usage_metrics"))
                 .containsPattern(
