@@ -36,6 +36,12 @@ sealed interface Anomaly permits ErrorAnomaly, DelayAnomaly, SilenceAnomaly {
 
         /** Begins the error in the subject of a pool, and no error's ID. */
         static final String POOL_MARK = "*";
+
+        static Scope of(SeriesKey errors) {
+            return errors.error().isEmpty()
+                    ? ALL
+                    : errors.error().startsWith(POOL_MARK) ? POOL : SINGLE;
+        }
     }
 
     Kind kind();

@@ -234,7 +234,8 @@ final class AnomalyDetector {
 
     private void addErrorsOf(SeriesKey subject, List<SeriesKey> keys) {
         for (ChangePointSearch.Run run : runsOf(subject, keys)) {
-            if (subject.error().isEmpty() && ChangePointSearch.isKnown(run.usual())) {
+            if (Anomaly.Scope.of(subject) != Anomaly.Scope.SINGLE
+                    && ChangePointSearch.isKnown(run.usual())) {
                 addIncreased(subject, keys, run);
             } else {
                 add(subject, keys, run);

@@ -33,10 +33,7 @@ record ErrorAnomaly(
 
     @Override
     public Scope scope() {
-        if (subject.error().isEmpty()) {
-            return Scope.ALL;
-        }
-        return subject.error().startsWith(Scope.POOL_MARK) ? Scope.POOL : Scope.SINGLE;
+        return Scope.of(subject);
     }
 
     @Override

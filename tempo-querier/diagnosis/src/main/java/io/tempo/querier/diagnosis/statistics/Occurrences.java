@@ -3,6 +3,7 @@ package io.tempo.querier.diagnosis.statistics;
 import com.google.common.collect.Maps;
 
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -62,17 +63,25 @@ public record Occurrences(
 
     /**
      * Returns the errors that have increased among those of the same requests. The errors that are
-     * too rare for a verdict, such as the many messages of one fault, are judged together.
+     * too rare for a verdict, such as the many messages of one fault, are judged together: those
+     * that the baseline lacks, and those that it has.
      */
     public static <K> Set<K> increased(Map<K, Occurrences> errors) {
         Set<K> increased =
                 new HashSet<>(Maps.filterValues(errors, one -> one.trend().isIncrease()).keySet());
-        Map<K, Occurrences> unclear =
-                Maps.filterValues(errors, one -> one.count > 0 && one.trend() == Trend.UNCLEAR);
-        unclear.values().stream()
-                .reduce(Occurrences::plus)
-                .filter(sum -> sum.trend().isIncrease())
-                .ifPresent(_ -> increased.addAll(unclear.keySet()));
+        for (boolean isKnown : List.of(false, true)) {
+            Map<K, Occurrences> unclear =
+                    Maps.filterValues(
+                            errors,
+                            one ->
+                                    one.count > 0
+                                            && (one.baselineCount > 0) == isKnown
+                                            && one.trend() == Trend.UNCLEAR);
+            unclear.values().stream()
+                    .reduce(Occurrences::plus)
+                    .filter(sum -> sum.trend().isIncrease())
+                    .ifPresent(_ -> increased.addAll(unclear.keySet()));
+        }
         return increased;
     }
 

@@ -254,6 +254,41 @@ class FailedRequestsProperties {
     }
 
     @Example
+    void aConstantErrorThatClustersByChanceIsNeitherCountedNorBlamed() throws Exception {
+        // With these seeds, it is unusually frequent around the time of another error.
+        for (long seed : List.of(119L, 172L, 187L, 198L)) {
+            Random generator = new Random(7919 * seed);
+            generator.nextInt();
+            List<Planted> all = new ArrayList<>();
+            for (int faults = 1 + generator.nextInt(3); all.size() < faults; ) {
+                int from = 300 + generator.nextInt(1200);
+                Call cart = server("cart", generator.nextInt(3) == 0 ? 900 : 5);
+                Call failed = request(cart.failing("fault " + word(all.size())));
+                int seconds =
+                        generator.nextBoolean()
+                                ? 30 + generator.nextInt(100)
+                                : 200 + generator.nextInt(1500);
+                double share =
+                        generator.nextBoolean()
+                                ? generator.nextDouble(0.03, 0.08)
+                                : generator.nextDouble(0.08, 0.3);
+                all.add(new Planted(from, from + seconds, share, _ -> failed));
+            }
+            List<Planted> faults = List.copyOf(all);
+            all.add(new Planted(0, 1800, 0.03, _ -> request("deadlock detected")));
+            List<Incident> found =
+                    new FailingTraffic(generator)
+                            .add(1800, 1, all.toArray(Planted[]::new))
+                            .incidents("");
+            assertThat(found)
+                    .isNotEmpty()
+                    .allMatch(one -> one.cause().message().startsWith("fault"));
+            assertThat(found.stream().mapToLong(one -> one.impact().requests()).sum())
+                    .isLessThanOrEqualTo(faults.stream().mapToLong(Planted::failed).sum());
+        }
+    }
+
+    @Example
     void aRareNewErrorIsNotCountedInAnOutage() throws Exception {
         Planted outage = new Planted(720, 1020, 0.5, _ -> request("disk is full"));
         Planted rare = new Planted(800, 802, 0.5, _ -> request("name is undefined"));
