@@ -2,7 +2,6 @@ package io.tempo.querier;
 
 import io.tempo.core.memory.MemoryPool;
 import io.tempo.core.memory.MemoryRefusedException;
-import io.tempo.core.memory.MemoryRevokedException;
 import io.tempo.core.memory.QueryAccount;
 import io.tempo.core.tasks.Checkpoint;
 import io.tempo.querier.job.Job;
@@ -127,14 +126,13 @@ public final class ScanScheduler {
                 if (!running.isRevoked()) {
                     return result.withWork(result.work().plus(restarts));
                 }
-            } catch (MemoryRevokedException e) {
-                // The next attempt waits until the job that needed the memory has it.
             } catch (CancellationException e) {
                 query.check();
                 if (!running.isRevoked()) {
                     throw e;
                 }
             }
+            // The next attempt waits until the job that needed the memory has it.
             restarts = restarts.ranAgain("another job needed the memory");
         }
     }

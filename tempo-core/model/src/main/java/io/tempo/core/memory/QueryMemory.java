@@ -284,7 +284,8 @@ public final class QueryMemory {
         }
         job.query.check();
         if (!request.granted) {
-            throw new MemoryRevokedException();
+            job.isRevoked = true;
+            throw new CancellationException("another job needs the memory");
         }
         pool.makeRoom();
     }

@@ -35,8 +35,8 @@ public final class Reservation implements AutoCloseable {
      *
      * @param beforeWaiting runs if there is no room now
      * @throws MemoryRefusedException if the query was ended for lack of memory
-     * @throws MemoryRevokedException if the job must release what it holds; never if that is 0
-     * @throws java.util.concurrent.CancellationException if cancelled or interrupted meanwhile
+     * @throws java.util.concurrent.CancellationException if cancelled, interrupted or {@linkplain
+     *     #isRevoked revoked} meanwhile; a job that holds nothing is never revoked
      */
     public void awaitSet(
             MemoryCategory newPurpose,
@@ -69,7 +69,7 @@ public final class Reservation implements AutoCloseable {
         query.memory.markRestarted(this);
     }
 
-    /** Whether a short query waits for this memory, so that its job must stop and start again. */
+    /** Whether another job needs this memory, so that its own job must stop and start again. */
     public boolean isRevoked() {
         return isRevoked;
     }

@@ -92,7 +92,8 @@ final class MemoryPoolTest {
         queries.relieve();
 
         ofFirst.get();
-        assertThatThrownBy(ofSecond::get).hasCauseInstanceOf(MemoryRevokedException.class);
+        assertThatThrownBy(ofSecond::get).hasRootCauseMessage("another job needs the memory");
+        assertThat(second.isRevoked()).isTrue();
     }
 
     @Test
@@ -138,7 +139,8 @@ final class MemoryPoolTest {
 
         leader.awaitSet(MemoryCategory.SCAN, 3000, () -> {}, () -> false);
 
-        assertThatThrownBy(ofOther::get).hasCauseInstanceOf(MemoryRevokedException.class);
+        assertThatThrownBy(ofOther::get).hasRootCauseMessage("another job needs the memory");
+        assertThat(other.isRevoked()).isTrue();
         assertThat(queries.used()).isEqualTo(3000);
     }
 

@@ -61,7 +61,7 @@ public final class JobQueue implements AutoCloseable {
     private final QueryTurns turns = new QueryTurns();
 
     /** The jobs under way that have not turned out to be slow, the oldest first. */
-    private final SequencedSet<Given> young = new LinkedHashSet<>();
+    private final SequencedSet<Given> recentJobs = new LinkedHashSet<>();
 
     private final List<Connection> queriers = new ArrayList<>();
     private int firstQuerier;
@@ -369,7 +369,7 @@ public final class JobQueue implements AutoCloseable {
         /** Its jobs, other than the extra ones. */
         private final Load regular = new Load();
 
-        /** Its jobs in {@link JobQueue#young}. */
+        /** Its jobs in {@link JobQueue#recentJobs}. */
         private final Load recent = new Load();
 
         private int busy;
@@ -428,7 +428,7 @@ public final class JobQueue implements AutoCloseable {
                 } else {
                     regular.add(job, -1);
                 }
-                if (young.remove(job)) {
+                if (recentJobs.remove(job)) {
                     recent.add(job, -1);
                 }
             }
@@ -548,12 +548,12 @@ public final class JobQueue implements AutoCloseable {
     }
 
     private synchronized boolean forgetSlowJobs() {
-        int before = young.size();
-        while (!young.isEmpty() && System.nanoTime() - young.getFirst().began >= SHORT_NANOS) {
-            Given slow = young.removeFirst();
+        int before = recentJobs.size();
+        while (!recentJobs.isEmpty() && System.nanoTime() - recentJobs.getFirst().began >= SHORT_NANOS) {
+            Given slow = recentJobs.removeFirst();
             slow.querier.recent.add(slow, -1);
         }
-        return young.size() < before;
+        return recentJobs.size() < before;
     }
 
     /** The next job, or null if there is none now or somebody else looks for it. */
@@ -665,7 +665,7 @@ public final class JobQueue implements AutoCloseable {
         } else {
             querier.regular.add(job, 1);
         }
-        young.add(job);
+        recentJobs.add(job);
         querier.recent.add(job, 1);
         firstQuerier = (firstQuerier + 1) % Math.max(1, queriers.size());
         return job;
