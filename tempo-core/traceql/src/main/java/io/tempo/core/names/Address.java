@@ -6,10 +6,10 @@ package io.tempo.core.names;
  * @param host without the brackets of IPv6, and without a dot at its end
  * @param port "" if it is not known
  */
-record Address(String host, String port) {
+public record Address(String host, String port) {
 
     /** Reads {@code host}, {@code host:port} or {@code [IPv6]:port}. */
-    static Address parse(String text) {
+    public static Address parse(String text) {
         int colon = text.lastIndexOf(':');
         boolean hasPort =
                 colon > 0

@@ -1,9 +1,10 @@
 package io.tempo.querier.api.diff;
 
 import io.opentelemetry.proto.trace.v1.Span;
+import io.tempo.core.model.Conventions;
+import io.tempo.core.names.Address;
 import io.tempo.core.otlp.KeyValues;
 
-import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -19,8 +20,6 @@ import java.util.stream.Stream;
 record CallAddress(String host, String port, String path) {
 
     private static final CallAddress NONE = new CallAddress("", "", "");
-    private static final Pattern URL =
-            Pattern.compile("\\w+://(?:[^/@]*@)?(\\[.*?]|[^/:?#]*)(?::(\\d+))?([^?#]*)");
     private static final Pattern IP_ADDRESS = Pattern.compile("^[\\d.]+$|:");
 
     static CallAddress of(Span span) {
@@ -28,16 +27,14 @@ record CallAddress(String host, String port, String path) {
                 && span.getKind() != Span.SpanKind.SPAN_KIND_PRODUCER) {
             return NONE;
         }
-        Matcher url = URL.matcher(first(span, "", "url.full", "http.url"));
-        CallAddress usual =
-                url.lookingAt()
-                        ? new CallAddress(
-                                url.group(1), Objects.toString(url.group(2), ""), url.group(3))
-                        : new CallAddress("", "", first(span, "", "messaging.destination.name"));
-        String host = first(span, usual.host, "server.address", "net.peer.name");
-        String port = first(span, usual.port, "server.port", "net.peer.port");
+        Matcher url = Conventions.URL_PARTS.matcher(first(span, "", "url.full", "http.url"));
+        boolean hasUrl = url.lookingAt();
+        Address usual = Address.parse(hasUrl ? url.group(1) : "");
+        String path = hasUrl ? url.group(2) : first(span, "", "messaging.destination.name");
+        String host = first(span, usual.host(), "server.address", "net.peer.name");
+        String port = first(span, usual.port(), "server.port", "net.peer.port");
         return first(span, "", "db.system.name", "db.system").isEmpty()
-                ? new CallAddress(IP_ADDRESS.matcher(host).find() ? "ip" : host, port, usual.path)
+                ? new CallAddress(IP_ADDRESS.matcher(host).find() ? "ip" : host, port, path)
                 : new CallAddress("", host + ":" + port, "");
     }
 

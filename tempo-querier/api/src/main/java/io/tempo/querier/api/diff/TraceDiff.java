@@ -39,7 +39,6 @@ record TraceDiff(
         List<Node> removed,
         List<Node> added) {
 
-    private static final int ROUNDS = 5;
     private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
     private static final Traverser<Node> TREE = Traverser.forTree(Node::children);
 
@@ -67,14 +66,14 @@ record TraceDiff(
     private void match(Siblings siblings, ArrayDeque<Siblings> open) {
         Map<Node, Node> partners = new HashMap<>();
         Set<Node> left = new LinkedHashSet<>(siblings.compare);
-        for (int round = 0; round < ROUNDS && !left.isEmpty(); round++) {
+        for (int round = 0; round < Node.ROUNDS && !left.isEmpty(); round++) {
             Map<List<Object>, ArrayDeque<Node>> byKey = new HashMap<>();
             for (Node node : left) {
-                byKey.computeIfAbsent(node.keys().get(round), _ -> new ArrayDeque<>(1)).add(node);
+                byKey.computeIfAbsent(node.key(round), _ -> new ArrayDeque<>(1)).add(node);
             }
             for (Node node : siblings.base) {
                 ArrayDeque<Node> alike =
-                        partners.containsKey(node) ? null : byKey.get(node.keys().get(round));
+                        partners.containsKey(node) ? null : byKey.get(node.key(round));
                 if (alike != null && !alike.isEmpty()) {
                     partners.put(node, alike.peek());
                     left.remove(alike.remove());

@@ -44,6 +44,9 @@ record TraceTree(List<Node> nodes, List<Node> roots) {
 
     /** A span in its place. */
     static final class Node {
+
+        /** The number of different {@linkplain #key keys}. */
+        static final int ROUNDS = 5;
         private final Span span;
         private final Resource resource;
         private final String service;
@@ -86,17 +89,20 @@ record TraceTree(List<Node> nodes, List<Node> roots) {
             return parent;
         }
 
-        /** What spans are matched by among their siblings, in one round after the other. */
-        List<List<Object>> keys() {
+        /** What spans are matched by among their siblings in a round, from 0 on. */
+        List<Object> key(int round) {
             CallAddress target = CallAddress.of(span);
-            Set<Signature> below =
-                    children.stream().map(child -> child.signature).collect(Collectors.toSet());
-            return List.of(
-                    List.of(signature, target, below),
-                    List.of(signature, target.host(), target.port(), below),
-                    List.of(signature, target.host(), target.port()),
-                    List.of(signature, target.host()),
-                    List.of(signature, below.isEmpty() ? target.host() : below));
+            return switch (round) {
+                case 0 -> List.of(signature, target, below());
+                case 1 -> List.of(signature, target.host(), target.port(), below());
+                case 2 -> List.of(signature, target.host(), target.port());
+                case 3 -> List.of(signature, target.host());
+                default -> List.of(signature, children.isEmpty() ? target.host() : below());
+            };
+        }
+
+        private Set<Signature> below() {
+            return children.stream().map(child -> child.signature).collect(Collectors.toSet());
         }
 
         /** The position among its siblings. */
