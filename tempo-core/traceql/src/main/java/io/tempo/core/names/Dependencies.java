@@ -176,10 +176,9 @@ public final class Dependencies {
         return broker != NONE ? broker : providers.applyAsInt(span);
     }
 
-    /** Whether a span calls a database. Some drivers name no system when a statement fails. */
+    /** Whether a span calls a database. Some clients send statements but name no system. */
     public boolean isDatabase(int span) {
-        return systems.applyAsInt(span) != NONE
-                || (statements.applyAsInt(span) != NONE && address(span) == NONE);
+        return systems.applyAsInt(span) != NONE || statements.applyAsInt(span) != NONE;
     }
 
     private int address(int span) {

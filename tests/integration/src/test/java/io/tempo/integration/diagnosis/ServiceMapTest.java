@@ -259,18 +259,16 @@ class ServiceMapTest {
     }
 
     @Test
-    void aDatabaseWhoseClientNamesNoSystemIsKnownByItsPort() throws Exception {
+    void aDatabaseWhoseClientNamesNoSystemIsKnownByItsStatements() throws Exception {
         String query = "db.statement=SELECT * FROM policies";
         root("cart").calls(query, "server.address=localhost", "server.port=5432");
         root("cart").calls(query, "server.address=localhost", "server.port=5432").fails();
-        root("cart").calls("server.address=mail", "server.port=1025");
-        root("cart").calls("server.address=stock", "server.port=15432");
-        root("cart").calls("rpc.service=Prices", "server.address=prices", "server.port=3306");
+        root("cart").calls(query, "server.address=stock", "server.port=15432");
+        root("cart").calls("server.address=prices", "server.port=3306");
         assertThat(edges(""))
                 .containsExactlyInAnyOrder(
                         "cart > database:localhost:5432: 1 of 2",
-                        "cart > external:mail:1025: 0 of 1",
-                        "cart > external:stock:15432: 0 of 1",
+                        "cart > database:stock:15432: 0 of 1",
                         "cart > external:prices:3306: 0 of 1");
     }
 

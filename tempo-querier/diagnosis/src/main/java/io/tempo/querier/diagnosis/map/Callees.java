@@ -22,9 +22,6 @@ final class Callees {
     private static final Pattern WITHOUT_SQL =
             Pattern.compile("redis|valkey|memcached|mongodb|elasticsearch");
 
-    /** The default ports of PostgreSQL, MySQL, SQL Server and Oracle, which nothing else uses. */
-    private static final Pattern SQL_SERVER = Pattern.compile(".+:(5432|3306|1433|1521)");
-
     private final Map<String, Set<CallTarget>> databases = new HashMap<>();
     private final Map<Key, Set<String>> services = new HashMap<>();
 
@@ -33,16 +30,13 @@ final class Callees {
 
     /**
      * Returns the target of a group's calls. A database call that names no database gets the
-     * caller's database, if the caller uses only one. Some clients, such as that of Vert.x, name
-     * the server of a database but not its system.
+     * caller's database, if the caller uses only one.
      */
     CallTarget targetOf(CallGroup group) {
-        CallTarget target = group.target();
-        if (target.rpcService().isEmpty() && SQL_SERVER.matcher(target.name()).matches()) {
-            return new CallTarget(CallTarget.Kind.DATABASE, target.name(), "");
-        }
         Set<CallTarget> known = databases.getOrDefault(group.caller(), Set.of());
-        return group.lacksDatabase() && known.size() == 1 ? known.iterator().next() : target;
+        return group.lacksDatabase() && known.size() == 1
+                ? known.iterator().next()
+                : group.target();
     }
 
     void learn(List<CallGroup> groups) {
