@@ -25,7 +25,7 @@ record CountWarnings(
 
     private static final String THRESHOLDS =
             "These traces were sampled before they were stored. Counts and shares are estimates for"
-                    + " all requests, weighted by the threshold in the trace state.";
+                    + " all requests, by the weights of their spans.";
 
     List<String> list() throws InterruptedException {
         List<String> estimated = new ArrayList<>(coverage);
