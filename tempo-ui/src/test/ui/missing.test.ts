@@ -2,6 +2,7 @@ import { h, render } from 'preact';
 
 import { Warnings } from '../../main/ui/parts/Parts';
 import { distinct, gapOf, HasBanner, reportGaps } from '../../main/ui/state/missing';
+import { list, Report } from '../../main/ui/state/work';
 import { equal, test } from './testing';
 
 const BLOCK = '0b5c1d2e-0000-4000-8000-00000000000a';
@@ -45,12 +46,11 @@ test('each warning gets its own cause', () => {
 
 test('a page without a banner keeps its warnings of missing data', () => {
   const warning = 'partition 4 of the span log has no live-store';
-  const view = new AbortController();
-  reportGaps(partial(warning), 'errors', view.signal);
+  const leave = showPartial(warning);
   const page = document.createElement('div');
   render(h(HasBanner.Provider, { value: false }, h(Warnings, { texts: [warning] })), page);
   equal(page.textContent, warning);
-  view.abort();
+  leave();
 });
 
 test('a warning stays in its place unless the banner has it', () => {
@@ -60,20 +60,18 @@ test('a warning stays in its place unless the banner has it', () => {
     render(h(Warnings, { texts: [warning] }), page);
     return page.textContent;
   };
-  const view = new AbortController();
   equal(inPlace(), warning);
-  reportGaps(partial(warning), 'errors', view.signal);
-  reportGaps(new Headers(), 'map', view.signal);
+  const leave = showPartial(warning);
   equal(inPlace(), '');
-  reportGaps(new Headers(), 'errors', view.signal);
-  equal(inPlace(), warning);
-  reportGaps(partial(warning), 'errors', view.signal);
-  view.abort();
+  leave();
   equal(inPlace(), warning);
 });
 
-function partial(warning: string): Headers {
-  return new Headers({ 'x-tempo-caveats': JSON.stringify({ partial: [warning] }) });
+/** Shows a result whose response had a warning, until the returned function is called. */
+function showPartial(warning: string): () => void {
+  const { signal } = new AbortController();
+  reportGaps(new Headers({ 'x-tempo-caveats': JSON.stringify({ partial: [warning] }) }), signal);
+  return list({ isAwaited: false, answer: {}, reports: [Report.of(signal)], cancel() {}, retry() {} });
 }
 
 test('warnings about limits and estimates are not gaps', () => {

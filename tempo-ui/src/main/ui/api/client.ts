@@ -1,6 +1,6 @@
 import { reportGaps } from '../state/missing';
 import { noteServerTime } from '../state/serverClock';
-import { awaitSignIn, signInCount } from '../state/signIn';
+import { askForSignIn } from '../state/signIn';
 import { currentView } from '../state/url';
 
 /** A range in a query: line and column start at one; column and length are in code points. */
@@ -12,9 +12,18 @@ export interface Place {
 
 const PROBLEM_PREFIX = 'urn:tempo:problem:';
 
-/** The server's problem types that the page acts on, and `no-answer` and `no-stream`, which are its own. */
+/** The server's problem types that the page acts on, and the last four, which are its own. */
 export type ProblemType =
-  'invalid-query' | 'tenant-required' | 'overloaded' | 'timeout' | 'unavailable' | 'no-answer' | 'no-stream';
+  | 'invalid-query'
+  | 'tenant-required'
+  | 'overloaded'
+  | 'timeout'
+  | 'unavailable'
+  | 'too-large'
+  | 'no-answer'
+  | 'no-stream'
+  | 'signed-out'
+  | 'refused-by-proxy';
 
 /** For errors without a type, such as those of a proxy. */
 const TYPES_BY_STATUS: Record<number, ProblemType> = {
@@ -48,6 +57,14 @@ export class ApiError extends Error {
   }
 }
 
+/** Whether a failure may mean that the server is down. A response that breaks off gives a `TypeError`. */
+export function isOutage(failure: unknown): boolean {
+  return (
+    failure instanceof TypeError ||
+    (failure instanceof ApiError && failure.isTemporary && failure.type !== 'overloaded')
+  );
+}
+
 type Parameters = Record<string, string | number | undefined>;
 
 /** API paths are relative to the page, so they work under any proxy prefix. */
@@ -66,45 +83,41 @@ export function rootAddress(path: string): string {
   return (document.documentElement.dataset.root ?? '../') + path;
 }
 
-function tenantHeaders(): Record<string, string> {
-  const tenant = currentView().tenant;
-  return tenant ? { 'X-Scope-OrgID': tenant } : {};
+function tenantHeader(): string | undefined {
+  const { tenant } = currentView();
+  // The server checks the rest, but a header cannot carry these characters.
+  if (tenant && /[^ -~]/.test(tenant)) {
+    throw new ApiError(400, `"${tenant}" is not a tenant id: an id has only ASCII characters.`);
+  }
+  return tenant;
 }
 
-/**
- * Sends a request; a failure is an {@link ApiError} with a message for the user. If a sign-in is needed, the request waits for it and is repeated, so
- * the view stays as it is.
- */
+/** Sends a request; a failure is an {@link ApiError} with a message for the user. */
 export async function ask(address: string, options: RequestInit = {}): Promise<Response> {
-  for (;;) {
-    const count = signInCount();
-    const response = await send(address, {
-      ...options,
-      headers: {
-        Accept: '*/*, application/problem+json',
-        ...tenantHeaders(),
-        ...(options.headers as Record<string, string> | undefined),
-      },
-    });
-    if (response.ok) {
-      noteServerTime(response.headers.get('date'));
-      if (options.signal) {
-        // A poll repeats its request with other times.
-        reportGaps(response.headers, address.replace(/\b(cursor|start|end)=\d+/g, ''), options.signal);
-      }
-      return response;
-    }
-    const error = await errorOf(response);
-    // The API never redirects; a proxy does, to its login page.
-    if (response.type !== 'opaqueredirect' && (error.status !== 401 || error.wantsTenant)) {
-      throw error;
-    }
-    await awaitSignIn(
-      response.headers.get('www-authenticate')?.includes('realm="tempo"') ? 'server' : 'proxy',
-      count,
-      options.signal,
-    );
+  const headers = new Headers({
+    Accept: '*/*, application/problem+json',
+    ...(options.headers as Record<string, string>),
+  });
+  const tenant = headers.has('X-Scope-OrgID') ? undefined : tenantHeader();
+  if (tenant) {
+    headers.set('X-Scope-OrgID', tenant);
   }
+  const response = await send(address, { ...options, headers });
+  if (response.ok) {
+    noteServerTime(response.headers.get('date'));
+    reportGaps(response.headers, options.signal);
+    return response;
+  }
+  const error = await errorOf(response);
+  if (error.status !== 401 || error.wantsTenant) {
+    throw error;
+  }
+  askForSignIn(
+    response.headers.get('www-authenticate')?.includes('realm="tempo"')
+      ? { by: 'server', reason: error.message.startsWith('a token is required') ? undefined : error.message }
+      : { by: 'proxy' },
+  );
+  throw new ApiError(401, 'You are not signed in.', 'signed-out');
 }
 
 /** Sends a request once, and returns the response regardless of its status. */
@@ -112,14 +125,18 @@ export async function send(address: string, options: RequestInit = {}): Promise<
   try {
     return await fetch(address, { ...options, redirect: 'manual' });
   } catch (failure) {
-    if (options.signal?.aborted) {
+    if (options.signal?.aborted && (failure as Error).name !== 'TimeoutError') {
       throw failure;
     }
-    throw new ApiError(0, 'The server does not respond. Is it running, and are you still signed in?', 'no-answer');
+    throw new ApiError(0, 'The server did not respond.', 'no-answer');
   }
 }
 
 export async function errorOf(response: Response): Promise<ApiError> {
+  if (response.type === 'opaqueredirect') {
+    // The API never redirects; a proxy does, to its login page.
+    return new ApiError(401, 'Your sign-in at the proxy has ended.');
+  }
   const text = (await response.text()).trim();
   const type = response.headers.get('content-type') ?? '';
   if (type.includes('problem+json')) {
@@ -127,9 +144,12 @@ export async function errorOf(response: Response): Promise<ApiError> {
     const name = problem.type?.replace(PROBLEM_PREFIX, '') as ProblemType | undefined;
     return new ApiError(response.status, problem.detail, name, problem.line ? (problem as Place) : undefined);
   }
+  // This server's own refusals are plain text, and name the token.
+  const isProxys = response.status === 403 && !text.startsWith('token ');
   return new ApiError(
     response.status,
     type.includes('html') || !text ? `The server responded with status ${response.status}.` : text,
+    isProxys ? 'refused-by-proxy' : undefined,
   );
 }
 

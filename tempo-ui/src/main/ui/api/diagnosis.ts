@@ -1,4 +1,5 @@
-import { countsExactly, estimateReporter } from '../state/estimates';
+import { countsExactly } from '../state/estimates';
+import { reportEstimate } from '../state/work';
 import { askJson } from './client';
 
 /** The fields of any response that this module looks at. */
@@ -16,11 +17,10 @@ export async function askDiagnosis<T>(
   parameters: Record<string, string | number | undefined>,
   signal: AbortSignal,
 ): Promise<T> {
-  const reportEstimate = estimateReporter();
   const maxTraces = countsExactly() ? undefined : MAX_TRACES;
   const answer = await askJson<T & Estimates>(path, { ...parameters, maxTraces }, signal);
   if (answer.sampledShare !== undefined) {
-    reportEstimate();
+    reportEstimate(signal);
   }
   // The server writes these texts without thousands separators.
   for (const incident of answer.incidents ?? []) {

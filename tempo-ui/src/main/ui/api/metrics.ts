@@ -36,6 +36,9 @@ export type Unit = 'seconds' | 'nanoseconds' | 'per second' | 'count' | 'share';
 
 const ROUND = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600];
 const MOST_STEPS = 90;
+/** Ranges of more than a few days have steps of this many seconds, or of a multiple from two months on. */
+const LONG_STEP = 7200;
+const MOST_LONG_STEPS = 750;
 /** A query over more than this may take long enough to show its progress. */
 const LONG_SECONDS = 6 * 3600;
 /** Beyond this, the server estimates what indexes cannot answer over such a range, and says so. */
@@ -81,7 +84,7 @@ async function fetchMetrics(parameters: MetricsRequest, signal?: AbortSignal): P
     { ...parameters, exact: parameters.step && 'true' },
     signal,
   );
-  reportMessage(parameters.q, answer.message);
+  reportMessage(parameters.q, signal, answer.message);
   return answer;
 }
 
@@ -90,10 +93,10 @@ export function isFromSample({ message = '' }: MetricsAnswer): boolean {
   return SAMPLED_SCANS.test(message);
 }
 
-function reportMessage(query: string, message = ''): void {
+function reportMessage(query: string, signal: AbortSignal | undefined, message = ''): void {
   const wantsSample = [SMALL_SCAN, SMALLEST_SCAN].some((hint) => new RegExp(`${hint}\\b`).test(query));
   const unexpected = wantsSample ? message.replace(SAMPLED_SCANS, '') : message;
-  reportPartial(unexpected);
+  reportPartial(signal, unexpected);
 }
 
 /** As {@link fetchMetrics}, but it reports its progress. */
@@ -115,7 +118,7 @@ async function streamMetrics(parameters: MetricsRequest, signal: AbortSignal): P
       message.series?.forEach((one) => series.set(JSON.stringify(one.labels), one));
       if (message.message) {
         reason = message.message;
-        reportMessage(query, reason);
+        reportMessage(query, signal, reason);
       }
     }
   } catch (failure) {
@@ -162,7 +165,8 @@ export function occupied(series: Series[], range: Range, step = stepOf(range)): 
 
 /** The step in seconds for the series of a range. */
 export function stepOf({ start, end }: Range): number {
-  return ROUND.find((seconds) => seconds * MOST_STEPS >= end - start) ?? 7200;
+  const long = LONG_STEP * Math.ceil((end - start) / LONG_STEP / MOST_LONG_STEPS);
+  return ROUND.find((seconds) => seconds * MOST_STEPS >= end - start) ?? long;
 }
 
 /** One value for each series, for the whole of a range. */

@@ -1,10 +1,9 @@
-import { useEffect, useState } from 'preact/hooks';
-
 import { duration } from '../parts/format';
-import { useAnswer } from '../state/answer';
+import { useAnswer, type Answer } from '../state/answer';
+import { shared } from '../state/cache';
 import { useTicks } from '../state/clock';
 import { rangeOf, type Range } from '../state/range';
-import { currentView, type View } from '../state/url';
+import type { View } from '../state/url';
 import { ask } from './client';
 import { settled } from './settled';
 
@@ -29,30 +28,16 @@ export interface ServerSettings {
 }
 
 const NONE: ServerSettings = { links: [], limits: { searchSeconds: 0, metricsSeconds: 0 } };
-const known = new Map<string, Promise<ServerSettings>>();
 
-/** The settings for the current tenant, requested once. */
+/** The settings for the current tenant, requested once. The requests of the page itself report a failure. */
 export function serverSettings(): Promise<ServerSettings> {
-  const tenant = currentView().tenant ?? '';
-  let settings = known.get(tenant);
-  if (!settings) {
-    settings = ask('settings').then(
-      async (response) => ({ ...NONE, ...((await response.json()) as Partial<ServerSettings>) }),
-      () => {
-        known.delete(tenant); // the server may be reachable again later
-        return NONE;
-      },
-    );
-    known.set(tenant, settings);
-  }
-  return settings;
+  const load = async () => ({ ...NONE, ...((await (await ask('settings')).json()) as Partial<ServerSettings>) });
+  return shared(['settings'], Infinity, load).catch(() => NONE);
 }
 
 /** The links to other tools; none until the server has answered. */
 export function useLinks(): ServerSettings['links'] {
-  const [links, setLinks] = useState(NONE.links);
-  useEffect(() => void serverSettings().then((settings) => setLinks(settings.links)), []);
-  return links;
+  return (useAnswer(serverSettings, [], { inBackground: true }).value ?? NONE).links;
 }
 
 /** The part of a time range that metrics queries can cover. */
@@ -70,11 +55,11 @@ export async function measurable(range: Range): Promise<Measurable> {
 }
 
 /** The part of a view's range that metrics queries can cover. `again` counts the user's refreshes. */
-export function useMeasurable(view: View, again: number): Partial<Measurable> {
-  const causes = [view.since, view.start, view.end, view.tenant, again, useTicks()];
+export function useMeasurable(view: View, again: number): Answer<Measurable> {
+  const causes = [view.since, view.start, view.end, again, useTicks()];
   const ask = async () => {
     const [range] = await Promise.all([settled(rangeOf(view)), serverSettings()]);
     return measurable(range);
   };
-  return useAnswer(ask, causes).value ?? {};
+  return useAnswer(ask, causes, { key: ['range', view.service] });
 }

@@ -1,6 +1,6 @@
 // On a busy server, pages end where the server has prepared its counts.
 
-import { useAnswer } from '../state/answer';
+import { shared } from '../state/cache';
 import { rangeOf, type Range } from '../state/range';
 import { Store, useStore } from '../state/store';
 import { currentView } from '../state/url';
@@ -16,17 +16,10 @@ interface Settled {
 const KEPT_MILLIS = 2000;
 
 const shownEnd = new Store<number | undefined>(undefined);
-let last: { tenant?: string; until: number; answer: Promise<Settled | undefined> } | undefined;
 
 function askSettled(): Promise<Settled | undefined> {
-  const { tenant } = currentView();
-  if (!last || last.tenant !== tenant || performance.now() > last.until) {
-    // The requests of the page itself report a failure.
-    const own = { tenant, until: Infinity, answer: askJson<Settled>('api/settled').catch(() => undefined) };
-    void own.answer.then(() => (own.until = performance.now() + KEPT_MILLIS));
-    last = own;
-  }
-  return last.answer;
+  // The requests of the page itself report a failure.
+  return shared(['settled'], KEPT_MILLIS, () => askJson<Settled>('api/settled')).catch(() => undefined);
 }
 
 /** All counts of a page wait for this request, so it is sent while the code of the page is still loading. */
@@ -50,11 +43,6 @@ export async function settled(range: Range): Promise<Range> {
   const isCut = end < page.end && 2 * end >= page.start + page.end;
   shownEnd.set(isCut ? 1000 * end : undefined);
   return isCut && range.start < end && end < range.end ? { start: range.start, end } : range;
-}
-
-/** As {@link settled}. Until the server has answered, it is the result for the range before, or undefined. */
-export function useSettled(range: Range): Range | undefined {
-  return useAnswer(() => settled(range), [range], { inBackground: true }).value;
 }
 
 /** Where the counts of the page end, in unix milliseconds, if that is before the end of its range. */

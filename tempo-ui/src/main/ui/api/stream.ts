@@ -1,5 +1,5 @@
 import { reportGaps } from '../state/missing';
-import { reportProgress, type Progress } from '../state/work';
+import { report, type Progress } from '../state/work';
 import { ApiError, apiAddress, ask, type ProblemType } from './client';
 
 const HEADER_BYTES = 5;
@@ -9,7 +9,8 @@ const TYPES: Record<number, ProblemType> = {
   2: 'no-stream',
   3: 'invalid-query',
   4: 'timeout',
-  8: 'overloaded',
+  // Or overloaded. The page then offers to try again, but does not by itself.
+  8: 'too-large',
   14: 'unavailable',
 };
 
@@ -37,10 +38,10 @@ export async function* stream<T extends { metrics?: Progress }>(
     if (flags & TRAILERS) {
       const trailers = new Headers(text.split('\r\n').filter(Boolean).map(header));
       check(trailers);
-      reportGaps(trailers, JSON.stringify({ ...request, start: 0, end: 0 }), signal);
+      reportGaps(trailers, signal);
     } else {
       const message = JSON.parse(text) as T;
-      reportProgress(signal, request, message.metrics);
+      report(signal, ({ progress }) => progress.set(request, message.metrics ?? {}));
       yield message;
     }
   }

@@ -1,7 +1,7 @@
 // The requests behind tags.ts. They are loaded on first use, since the first paint does not need them.
 
+import { shared } from '../state/cache';
 import type { Range } from '../state/range';
-import { currentView } from '../state/url';
 import { askJson } from './client';
 import { fieldName, NO_VALUES, type FieldValues } from './fields';
 import { containing } from './values';
@@ -17,7 +17,7 @@ interface TagValues {
 
 const MOST_VALUES = 200;
 const SCOPES = ['resource', 'span', 'event', 'link', 'instrumentation'];
-const remembered = new Map<string, { until: number; answer: Promise<unknown> }>();
+const REMEMBERED_MILLIS = 30_000;
 
 export function loadFieldNames(query: string, range: Range): Promise<string[]> {
   return remember(`names ${query} ${minutes(range)}`, [], async () => {
@@ -56,18 +56,5 @@ function minutes(range: Range): string {
 }
 
 function remember<T>(request: string, none: T, load: () => Promise<T>): Promise<T> {
-  const key = `${currentView().tenant} ${request}`;
-  const now = Date.now();
-  for (const [old, { until }] of remembered) {
-    if (until < now) {
-      remembered.delete(old);
-    }
-  }
-  const known = remembered.get(key);
-  if (known) {
-    return known.answer as Promise<T>;
-  }
-  const answer = load().catch(() => none); // suggestions are optional: typing works without them
-  remembered.set(key, { until: now + 30_000, answer });
-  return answer;
+  return shared([request], REMEMBERED_MILLIS, load).catch(() => none); // suggestions are optional: typing works without them
 }

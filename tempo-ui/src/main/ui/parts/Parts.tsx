@@ -1,12 +1,11 @@
 import type { ComponentChildren } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-import { ApiError } from '../api/client';
+import { ApiError, isOutage } from '../api/client';
 import { visible } from '../api/values';
 import { useBanner } from '../state/missing';
-import { retry } from '../state/retry';
-import { change, currentView } from '../state/url';
-import { CANCELLED } from '../state/work';
+import { reloadAllTabs } from '../state/signIn';
+import { CANCELLED, retry } from '../state/work';
 import { hue } from './colour';
 
 /** As a `ref`, focuses an element when it is mounted. */
@@ -92,22 +91,40 @@ async function copyText(text: string): Promise<void> {
   field.remove();
 }
 
+/** The parts of a page often fail for one reason, which only the first shows. */
+function hideRepeatedProblems(): void {
+  const seen = new Set<string | undefined>();
+  for (const problem of document.querySelectorAll<HTMLElement>('main [data-problem]:not(dialog *)')) {
+    problem.hidden = seen.has(problem.dataset.problem);
+    seen.add(problem.dataset.problem);
+  }
+}
+
 /** An error message, with a way to recover if there is one. `part` says what the page lacks because of it. */
 export function Problem({ failure, part }: { failure: unknown; part?: string }) {
-  if (failure === CANCELLED) {
-    return null; // Working says it once for the page
-  }
-  if (failure instanceof ApiError && failure.wantsTenant) {
-    return <TenantForm />;
+  useLayoutEffect(() => {
+    hideRepeatedProblems();
+    return () => queueMicrotask(hideRepeatedProblems);
+  }, [failure]);
+  const error = failure instanceof ApiError ? failure : undefined;
+  if (failure === CANCELLED || error?.wantsTenant) {
+    return null; // Working and TenantForm say it once for the page
   }
   const text = failure instanceof Error ? failure.message : String(failure);
   return (
-    <p class="note problem" role="alert">
+    <p class={isOutage(failure) ? 'note problem of-outage' : 'note problem'} role="alert" data-problem={text}>
       {visible(part ? `${part}: ${text}` : text)}
-      {(part || failure instanceof TypeError || (failure instanceof ApiError && failure.isTemporary)) && (
-        <button type="button" onClick={retry}>
-          Try again
+      {error?.type === 'refused-by-proxy' ? (
+        // Some proxies refuse an ended session so, and send only a page load to their login.
+        <button type="button" onClick={reloadAllTabs}>
+          Sign in again
         </button>
+      ) : (
+        (part || isOutage(failure) || error?.isTemporary || error?.type === 'too-large') && (
+          <button type="button" onClick={() => retry()}>
+            Try again
+          </button>
+        )
       )}
     </p>
   );
@@ -137,23 +154,6 @@ export function Warnings({ texts = [] }: { texts: string[] | undefined }) {
         <p class="note">{visible(text)}</p>
       ))}
     </>
-  );
-}
-
-function TenantForm() {
-  const field = useRef<HTMLInputElement>(null);
-  const choose = (event: Event) => {
-    event.preventDefault();
-    change({ tenant: field.current?.value.trim() });
-  };
-  return (
-    <form class="note" onSubmit={choose}>
-      <label>
-        This server keeps the data of several tenants. Which one do you want to see?{' '}
-        <input ref={field} name="tenant" required maxLength={150} defaultValue={currentView().tenant} />
-      </label>{' '}
-      <button class="main">Show</button>
-    </form>
   );
 }
 

@@ -19,12 +19,17 @@ const LONGEST_MARKED = 6 * 3600;
  *
  * @param needed whether to read them however long the range is
  */
-export function useReleases(range: Range | undefined, needed = false): Answer<Release[] | undefined> {
+export function useReleases(
+  range: Range | undefined,
+  needed = false,
+  after?: Answer<unknown>,
+): Answer<Release[] | undefined> {
   const wanted = range && (needed || range.end - range.start <= LONGEST_MARKED);
   const place = placeIn(currentView().q ?? '');
   return useAnswer(
     async (signal) => (wanted ? releasesOf(await settled(range), place, signal) : undefined),
-    [wanted, range?.start, range?.end, place.join(), currentView().tenant],
+    [range?.start, range?.end],
+    { key: ['releases', currentView().service, wanted, place.join()], after },
   );
 }
 

@@ -1,24 +1,31 @@
 import { useSettledEnd } from '../api/settled';
 import { tick, useHeld } from '../state/clock';
-import { useHasEstimates } from '../state/estimates';
-import { retry } from '../state/retry';
 import { linkChoosing } from '../state/url';
-import { CANCELLED, useWork } from '../state/work';
+import { cancel, CANCELLED, oldestOf, retry, useReports, useWork } from '../state/work';
 import { time } from './format';
 
 /** Says how far the queries of the page are, and lets the user stop them. */
 export function Working() {
-  const all = useWork();
+  const { isRunning, isCancelled, done, total, unrefreshed } = useWork((all) => {
+    const running = all.filter(({ isAwaited }) => isAwaited);
+    const requests = running.flatMap(({ loading }) => [...(loading?.progress.values() ?? [])]);
+    return {
+      isRunning: running.length > 0,
+      isCancelled: all.some(({ answer }) => answer.failure === CANCELLED),
+      done: requests.reduce((sum, { completedJobs = 0 }) => sum + completedJobs, 0),
+      total: requests.reduce((sum, { totalJobs = 0 }) => sum + totalJobs, 0),
+      unrefreshed: oldestOf(all.filter(({ answer }) => answer.failure !== undefined)),
+    };
+  });
   const [asked, settled] = [useHeld(), useSettledEnd()];
-  const held = settled ?? asked;
-  const running = all.filter(({ signal }) => !signal.aborted);
-  const hasEstimates = useHasEstimates();
-  if (all.length === 0 && (held !== undefined || hasEstimates)) {
+  const held = unrefreshed ?? settled ?? asked;
+  const hasEstimates = useReports((all) => all.some(({ isEstimate }) => isEstimate));
+  if (!isRunning && !isCancelled && (held !== undefined || hasEstimates)) {
     return (
       <p key="held" class="working">
         {held !== undefined && (
           <span
-            title={settled ? 'The server is busy, so the counts leave out the last seconds.' : undefined}
+            title={held === settled ? 'The server is busy, so the counts leave out the last seconds.' : undefined}
           >{`As of ${time(held)}`}</span>
         )}
         {hasEstimates && (
@@ -35,23 +42,20 @@ export function Working() {
       </p>
     );
   }
-  if (running.length === 0) {
-    return all.length === 0 ? null : (
+  if (!isRunning) {
+    return !isCancelled ? null : (
       <p key="cancelled" class="working">
-        <span role="status">{CANCELLED.message}</span>
-        <button type="button" onClick={retry}>
+        <span role="status">{`${CANCELLED.message}${unrefreshed ? ` This is as of ${time(unrefreshed)}.` : ''}`}</span>
+        <button type="button" onClick={() => retry()}>
           Try again
         </button>
       </p>
     );
   }
-  const requests = running.flatMap(({ progress }) => [...progress.values()]);
-  const done = requests.reduce((sum, { completedJobs = 0 }) => sum + completedJobs, 0);
-  const total = requests.reduce((sum, { totalJobs = 0 }) => sum + totalJobs, 0);
   return (
     <p key="running" class="working delayed">
       <span>{done < total ? `Working, ${done} of ${total} parts done` : 'Working …'}</span>
-      <button type="button" onClick={() => running.forEach((work) => work.cancel())}>
+      <button type="button" onClick={cancel}>
         Cancel
       </button>
     </p>

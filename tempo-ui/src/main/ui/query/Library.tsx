@@ -5,6 +5,7 @@ import { saveFile } from '../parts/file';
 import { count } from '../parts/format';
 import { recentQueries } from '../state/recent';
 import { forgetQuery, queriesOf, savedQueries, saveQueries } from '../state/saved';
+import { useRealTenant } from '../state/signIn';
 
 const RECENT = 8;
 
@@ -15,6 +16,7 @@ export function Library({ query, onRun }: { query: string; onRun(query: string):
   /** Re-renders the lists, and shows a success or error message. */
   const changed = (text = '') => setMessage({ text });
   const failed = (reason: unknown) => setMessage({ text: (reason as Error).message, failed: true });
+  useRealTenant(); // which has its own lists
   const saved = savedQueries();
   const known = saved.find((one) => one.query === query);
   const recent = recentQueries()

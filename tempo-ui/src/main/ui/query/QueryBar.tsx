@@ -45,8 +45,7 @@ export function QueryBar({ view, action, failure, onAgain }: Props) {
   const isChip = Boolean(query && view.label) && draft === text && edited !== query;
   const refused = failure instanceof ApiError && failure.type === 'invalid-query' && draft === query;
   const mistake = useMistake(draft, refused);
-  const [runs, setRuns] = useState(0);
-  const notes = useNotes([query, view.since, view.start, view.end, view.tab, view.by, view.sel, view.tenant, runs]);
+  const notes = useNotes();
   const range = () => rangeOf(currentView());
   const wrong = mistake === 'unknown' ? undefined : mistake;
   const correction = useCorrection(wrong || draft === query ? draft : '', range);
@@ -65,7 +64,6 @@ export function QueryBar({ view, action, failure, onAgain }: Props) {
     if (typed !== typedIn(now)) {
       change(parameters, true);
     }
-    setRuns(runs + 1);
     onAgain();
   };
   // A filter is added to the typed text, provided that the text then means the same as the query.

@@ -1,5 +1,6 @@
 // A range that ends now follows the clock.
 
+import { isUnreachable } from './connection';
 import { rangeOf } from './range';
 import { Store, useStore } from './store';
 import { currentView } from './url';
@@ -24,20 +25,9 @@ const waiting = new Set<Promise<unknown>>();
 let busySince = 0;
 let restsUntil = 0;
 
-/** Resolves after a time, and not before the tab is visible. */
-export async function pause(millis: number): Promise<void> {
-  await new Promise((resolve) => setTimeout(resolve, millis));
-  while (document.hidden) {
-    await new Promise((resolve) => document.addEventListener('visibilitychange', resolve, { once: true }));
-  }
-}
-
-/** As {@link pause}, and then until the page has its responses. For work that must not compete with them. */
-export async function pauseUntilIdle(millis: number): Promise<void> {
-  await pause(millis);
-  while (waiting.size > 0) {
-    await Promise.all(waiting);
-  }
+/** Whether the page waits for a response. Polls must not compete with it. */
+export function isLoading(): boolean {
+  return waiting.size > 0;
 }
 
 /** A number that grows whenever the range has moved on. */
@@ -72,6 +62,11 @@ export function tick(): void {
   ticks.set(ticks.value + 1);
 }
 
+/** After an outage, whose long waits say nothing about the server's speed. What follows is not the user's doing. */
+export function resumeClock(): void {
+  [busySince, restsUntil, isByClock] = [performance.now(), 0, true];
+}
+
 function isRead(): boolean {
   return (
     document.querySelector('main')!.scrollTop > 0 ||
@@ -96,7 +91,7 @@ export function followClock(): void {
     }
     const every = Math.max(SOONEST_MILLIS, 1000 * PART * (range.end - range.start));
     const isDue = Date.now() - askedAt >= every * (COSTLY.includes(p ?? '') ? 2 : 1);
-    if (!isDue || end || document.hidden || waiting.size > 0 || !document.querySelector('.range')) {
+    if (!isDue || end || document.hidden || isLoading() || isUnreachable() || !document.querySelector('.range')) {
       return;
     }
     if (isRead()) {

@@ -1,8 +1,7 @@
 import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 
-import { byClock } from './clock';
-import { Store, useStore } from './store';
+import { report, useReports } from './work';
 
 /** Why results lack data. */
 export interface Gap {
@@ -58,45 +57,23 @@ export function distinct(gaps: Gap[]): Gap[] {
 /** False in a saved file, where warnings stay in their place. */
 export const HasBanner = createContext(true);
 
-interface Shown {
-  signal: AbortSignal;
-  request: string;
-  gap: Gap;
-}
-
-const shown = new Store<Shown[]>([]);
-
-/**
- * Hands the unreadable data that the headers or trailers of a response name to the page's banner. It stays there until
- * the view aborts the signal, or gets another response to the same request.
- */
-export function reportGaps(headers: Headers, request: string, signal: AbortSignal): void {
+/** Hands the unreadable data that the headers or trailers of a response name to the page's banner. */
+export function reportGaps(headers: Headers, signal: AbortSignal | null | undefined): void {
   const { partial = [] } = JSON.parse(headers.get('x-tempo-caveats') ?? '{}') as { partial?: string[] };
-  const own = partial
-    .filter((warning) => !/^and \d+ more$/.test(warning))
-    .map((warning) => ({ signal, request, gap: gapOf(warning) ?? { cause: OTHER_CAUSE, isRecent: false, warning } }));
-  keepGaps((one) => one.signal !== signal || one.request !== request, own);
-  if (own.length > 0) {
-    signal.addEventListener('abort', forgetAborted);
+  for (const warning of partial.filter((one) => !/^and \d+ more$/.test(one))) {
+    report(signal, (own) => own.partial.set(warning, Date.now()));
   }
 }
 
-/** What the clock asks for replaces a result only when it arrives. */
-function forgetAborted(): void {
-  if (!byClock()) {
-    keepGaps(() => true, []);
-  }
-}
-
-function keepGaps(stays: (one: Shown) => boolean, more: Shown[]): void {
-  if (shown.value.length + more.length > 0) {
-    shown.set([...shown.value.filter(stays), ...more].filter(({ signal }) => !signal.aborted));
-  }
+function useAllGaps(): Gap[] {
+  return useReports((all) => all.flatMap(({ partial }) => [...partial])).map(
+    ([warning, arrived]) => gapOf(warning, arrived) ?? { cause: OTHER_CAUSE, isRecent: false, warning },
+  );
 }
 
 /** The warnings that the page's banner does not show. */
 export function useBanner(warnings: string[]): string[] {
-  const gaps = useStore(shown).map(({ gap }) => gap);
+  const gaps = useAllGaps();
   const isShown = (warning: string) =>
     gaps.some((gap) => warning.includes(gap.warning) || gap.cause === gapOf(warning)?.cause);
   return useContext(HasBanner) ? warnings.filter((warning) => !isShown(warning)) : warnings;
@@ -108,5 +85,5 @@ export function useBannerForMessage(message = ''): string {
 }
 
 export function useGaps(): Gap[] {
-  return distinct(useStore(shown).map(({ gap }) => gap));
+  return distinct(useAllGaps());
 }

@@ -1,3 +1,4 @@
+import { withSession } from './signIn';
 import { storedList } from './stored';
 
 const MOST = 15;
@@ -7,5 +8,5 @@ const recent = storedList('recent', (value): value is string => typeof value ===
 export const recentQueries = recent.all;
 
 export function rememberQuery(query: string): void {
-  recent.set([query, ...recent.all().filter((old) => old !== query)].slice(0, MOST));
+  withSession(() => recent.set([query, ...recent.all().filter((old) => old !== query)].slice(0, MOST)));
 }

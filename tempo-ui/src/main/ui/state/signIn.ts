@@ -1,44 +1,84 @@
+import { cache } from './cache';
 import { Store, useStore } from './store';
+import { currentView, useView } from './url';
 
-/** Which party answered 401: this server, which takes a token, or a proxy with a login page of its own. */
-export type Challenger = 'server' | 'proxy';
-
-export interface SignInState {
-  /** Set while requests wait for a sign-in. */
-  challenger?: Challenger;
-  /** The number of sign-ins so far. */
-  count: number;
+/** Who the user is to the server; empty if it has neither tokens nor tenants. */
+export interface Session {
+  /** Of the token. */
+  name?: string;
+  /** Of the token; `*` stands for all. */
+  tenants?: string[];
+  /** The tenant of requests that name none: the only one of the token, or the one that a proxy adds. */
+  tenant?: string;
 }
 
-const state = new Store<SignInState>({ count: 0 });
-let waiting: (() => void)[] = [];
-
-export function signInCount(): number {
-  return state.value.count;
+/** A response with status 401. */
+export interface Challenge {
+  /** This server takes a token; a proxy has a login page of its own. */
+  by: 'server' | 'proxy';
+  /** Why the token of the last sign-in was refused. */
+  reason?: string;
 }
 
-/** Asks the user to sign in. Resolves after the next sign-in, at once if there was one since `count`, or when the request is aborted. */
-export function awaitSignIn(challenger: Challenger, count: number, signal?: AbortSignal | null): Promise<void> {
-  if (count !== state.value.count) {
-    return Promise.resolve();
+const RELOAD = 'reload';
+
+const challenge = new Store<Challenge | undefined>(undefined);
+const session = new Store<Session | undefined>(undefined);
+/** One origin may have several servers below different paths. */
+const tabs = new BroadcastChannel(`tempo ${location.pathname}`);
+tabs.onmessage = ({ data }) => {
+  if (data === RELOAD || (session.value && data !== JSON.stringify(session.value))) {
+    location.reload();
   }
-  if (state.value.challenger !== challenger) {
-    state.set({ ...state.value, challenger });
+};
+
+/** Reloads every tab, so that none keeps what its user may no longer see. */
+export function reloadAllTabs(): void {
+  tabs.postMessage(RELOAD);
+  location.reload();
+}
+
+/** Asks the user to sign in. Until then, only the current page stays. */
+export function askForSignIn(next: Challenge): void {
+  cache.removeQueries({ type: 'inactive', fetchStatus: 'idle' });
+  if (challenge.value?.by !== next.by) {
+    challenge.set(next);
   }
-  return new Promise((resolve) => {
-    waiting.push(resolve);
-    signal?.addEventListener('abort', () => resolve(), { once: true });
-  });
 }
 
-/** Lets the waiting requests run again. */
-export function signedIn(): void {
-  const resumed = waiting;
-  waiting = [];
-  state.set({ count: state.value.count + 1 });
-  resumed.forEach((resume) => resume());
+export function useChallenge(): Challenge | undefined {
+  return useStore(challenge);
 }
 
-export function useSignIn(): SignInState {
-  return useStore(state);
+/** Notes who the user is. Other tabs reload if they began as someone else, as before a sign-in at a proxy. */
+export function identify(described: Session): void {
+  session.set(described);
+  // Tabs must not reload each other in turn.
+  const [navigation] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[];
+  if (navigation?.type !== 'reload') {
+    tabs.postMessage(JSON.stringify(described));
+  }
+}
+
+/** Calls `use` once the server has said who the user is. */
+export function withSession(use: (session: Session) => void): void {
+  if (session.value) {
+    use(session.value);
+  } else {
+    const unsubscribe = session.subscribe((known) => {
+      unsubscribe();
+      use(known!);
+    });
+  }
+}
+
+/** The tenant whose data the page shows; undefined without multitenancy. */
+export function realTenant(): string | undefined {
+  return currentView().tenant ?? session.value?.tenant;
+}
+
+export function useRealTenant(): string | undefined {
+  useView();
+  useStore(session);
+  return realTenant();
 }

@@ -1,6 +1,6 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useMemo } from 'preact/hooks';
 
-import { pause } from '../state/clock';
+import { usePoll } from '../state/answer';
 import type { Trace } from './model';
 import { OpenTrace } from './openTrace';
 
@@ -25,39 +25,25 @@ function mayGrow(trace: Trace): boolean {
 
 /** The latest state of a trace, which is polled while it is recent, incomplete or not found. */
 export function useCompleted(first: OpenTrace | undefined): OpenTrace | undefined {
-  const [latest, setLatest] = useState<{ first: OpenTrace; open: OpenTrace }>();
-  useEffect(() => {
-    if (!first || first.isFile) {
-      return undefined;
+  const polled = useMemo(() => ({ open: first, worker: new AbortController(), round: 0, took: 0 }), [first]);
+  const poll = async (signal: AbortSignal) => {
+    const [began, worker] = [performance.now(), new AbortController()];
+    polled.round++;
+    const open = await OpenTrace.read(first!.id, AbortSignal.any([signal, worker.signal]));
+    polled.took = performance.now() - began;
+    // Aborting ends the worker that holds a large trace.
+    if (receivedIn(open.trace) > receivedIn(polled.open!.trace)) {
+      polled.worker.abort();
+      Object.assign(polled, { open, worker, round: 0 });
+    } else {
+      worker.abort();
     }
-    // Aborting also ends the worker that holds a large trace.
-    let [shown, reading] = [new AbortController(), new AbortController()];
-    let ended = false;
-    void (async () => {
-      let { trace } = first;
-      for (let round = 0, took = 0; round < PAUSES_MILLIS.length && mayGrow(trace); round++) {
-        await pause(Math.max(PAUSES_MILLIS[round]!, IDLE_FACTOR * took));
-        if (ended) {
-          return;
-        }
-        const began = performance.now();
-        reading = new AbortController();
-        const open = await OpenTrace.read(first.id, reading.signal).catch(() => undefined); // the next round tries again
-        took = performance.now() - began;
-        if (open && !ended && receivedIn(open.trace) > receivedIn(trace)) {
-          [shown, reading] = [reading, shown];
-          trace = open.trace;
-          round = -1;
-          setLatest({ first, open });
-        }
-        reading.abort();
-      }
-    })();
-    return () => {
-      ended = true;
-      shown.abort();
-      reading.abort();
-    };
-  }, [first]);
-  return latest && latest.first === first ? latest.open : first;
+    return polled.open;
+  };
+  const pause = () => {
+    const { open, round, took } = polled;
+    const goesOn = open !== undefined && !first!.isFile && round < PAUSES_MILLIS.length && mayGrow(open.trace);
+    return goesOn && Math.max(PAUSES_MILLIS[round]!, IDLE_FACTOR * took);
+  };
+  return usePoll(poll, [polled], pause) ?? first;
 }

@@ -33,11 +33,10 @@ export function SidesChart({
     value: density,
     running,
     failure,
-  } = useAnswer<Density>(
-    async (signal, show) => densityOf(view.q ?? '', noun, range, signal, show),
-    [view.q, noun, range],
-    { deferred: true },
-  );
+  } = useAnswer<Density>(async (signal, show) => densityOf(view.q ?? '', noun, range, signal, show), [range], {
+    key: ['density', view.q, noun],
+    deferred: true,
+  });
   if (!density?.cells.length) {
     return running ? (
       <div class="durations older" />

@@ -2,7 +2,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 
 import { changesOf, lastRunsOf, type Runs, type SideFigures } from '../../api/changes';
 import { incidentsOf } from '../../api/incidents';
-import { useSettled } from '../../api/settled';
+import { settled } from '../../api/settled';
 import { about, amount, count, duration } from '../../parts/format';
 import { comparing } from '../../parts/incidents';
 import { Loading, Problem, Warnings } from '../../parts/Parts';
@@ -10,7 +10,7 @@ import { useReleases } from '../../parts/ReleaseMarks';
 import { QueryBar } from '../../query/QueryBar';
 import { againstOf, asksForErrors, sidesOf } from '../../query/sides';
 import { filledPart, selecting } from '../../query/spanFilters';
-import { useAnswer, type Answer } from '../../state/answer';
+import { RangeAnswer, useAnswer, type Answer } from '../../state/answer';
 import { byClock, useTicks } from '../../state/clock';
 import { rangeOf, type Range } from '../../state/range';
 import { useView, type View } from '../../state/url';
@@ -29,27 +29,31 @@ export function WhatChanged() {
   const [again, setAgain] = useState(0);
   // On a young server all traces are in the last quarter of the range, which would leave none for the time before.
   const fits = againstOf(view) === 'before' && !view.start;
-  const asked = useMemo(() => rangeOf(view), [view.since, view.start, view.end, view.tenant, again, useTicks()]);
-  const whole = useSettled(asked);
+  const asked = useMemo(() => rangeOf(view), [view.since, view.start, view.end, again, useTicks()]);
+  const whole = useAnswer(() => settled(asked), [asked], { key: ['range'], inBackground: true });
+  const range = whole.value;
   const filled = useAnswer(
     async (signal) =>
-      fits && whole ? filledPart(selecting(view.q ?? ''), whole, signal).catch(() => undefined) : undefined,
-    [fits && view.q, fits, whole],
+      fits && range ? filledPart(selecting(view.q ?? ''), range, signal).catch(() => undefined) : undefined,
+    [range],
+    { key: ['filled', fits && (view.q ?? '')], after: whole },
   );
-  const runs = useRuns(view, asked, again);
+  const runs = useRuns(view, asked);
   useEffect(() => {
     document.title = 'What changed – tempo';
   }, []);
   return (
     <>
       <QueryBar view={view} action="Compare" onAgain={() => setAgain((n) => n + 1)} />
-      {whole ? (
-        <Comparison
-          address={view}
-          range={(fits && filled.value) || whole}
-          lastRuns={runs}
-          isFitting={fits && filled.running}
-        />
+      {range ? (
+        <RangeAnswer.Provider value={whole}>
+          <Comparison
+            address={view}
+            range={(fits && filled.value) || range}
+            lastRuns={runs}
+            isFitting={fits && filled.running}
+          />
+        </RangeAnswer.Provider>
       ) : (
         <Loading text="Comparing …" />
       )}
@@ -58,21 +62,17 @@ export function WhatChanged() {
 }
 
 /** The last two runs in a range. They follow the clock only if there were any, which spares a busy server. */
-function useRuns(view: View, range: Range, again: number): Answer<Runs | undefined> {
+function useRuns(view: View, range: Range): Answer<Runs | undefined> {
   const isWanted = againstOf(view) === 'before';
-  const request = useMemo(() => ({}), [isWanted, view.q, view.since, view.start, view.end, view.tenant, again]);
-  const { value, failure } = useAnswer(
-    async (signal): Promise<{ request: object; runs?: Runs }> => {
-      const hadNone = value?.request === request && !value.runs;
-      return {
-        request,
-        runs: isWanted && !hadNone ? await lastRunsOf(selecting(view.q ?? ''), range, signal) : undefined,
-      };
+  const answer: Answer<Runs | undefined> = useAnswer(
+    async (signal) => {
+      const hadNone = byClock() && !answer.running && !answer.value && answer.failure === undefined;
+      return isWanted && !hadNone ? lastRunsOf(selecting(view.q ?? ''), range, signal) : undefined;
     },
-    [request, range],
+    [range],
+    { key: ['runs', view.q, isWanted] },
   );
-  const isCurrent = value?.request === request;
-  return { value: isCurrent ? value.runs : undefined, failure, running: !isCurrent && failure === undefined };
+  return answer;
 }
 
 function Comparison({
@@ -98,8 +98,8 @@ function Comparison({
       against === 'before'
         ? { query, range, ...(await incidentsOf(query, range, signal, { changes: opensOnIncident, quick: true })) }
         : undefined,
-    [against === 'before', query, range],
-    { deferred: against === 'before' && !opensOnIncident },
+    [range],
+    { key: ['incidents', against === 'before', query], deferred: against === 'before' && !opensOnIncident },
   );
   const incidents = found.value?.incidents.filter(({ compared }) => compared) ?? [];
   const view =
@@ -110,16 +110,16 @@ function Comparison({
         : isUnchosen && runs
           ? { ...address, ...comparingRuns(runs) }
           : address;
-  // The first render of another query or range still has the incidents of the last one, which must not be compared.
-  const isByClock = useMemo(byClock, [query, range]);
-  const isOutdated = found.value !== undefined && (found.value.query !== query || found.value.range !== range);
-  const isSearching = lastRuns.running || found.running || (isOutdated && !isByClock);
-  const waits =
-    (isFitting && !view.basestart) ||
-    (opensOnIncident && (isSearching || [found.failure, lastRuns.failure].includes(CANCELLED)));
+  const isSearching = lastRuns.running || found.running;
+  const after = {
+    running: (isFitting && !view.basestart) || (isUnchosen && lastRuns.running) || (opensOnIncident && isSearching),
+    failure: opensOnIncident && [found.failure, lastRuns.failure].includes(CANCELLED) ? CANCELLED : undefined,
+  };
   // When the clock moves the range, the comparison follows once its incidents are known.
   const compared = (opensOnIncident && found.value?.range) || range;
-  const sides = waits ? undefined : sidesOf(view, compared);
+  const sides = after.running || after.failure ? undefined : sidesOf(view, compared);
+  // The sides as they were chosen, wherever the range has moved.
+  const key = [query, against, isUnchosen, JSON.stringify(sidesOf(address, { start: 0, end: 0 }))];
   const comparison = useAnswer(
     async (signal) =>
       sides && {
@@ -128,9 +128,10 @@ function Comparison({
           (opensOnIncident && found.value?.query === query && found.value.changes) || (await changesOf(sides, signal)),
       },
     [JSON.stringify(sides), compared],
+    { key: ['comparison', ...key], after },
   );
   const { failure, running } = comparison;
-  const loaded = useAttributes(comparison.value);
+  const loaded = useAttributes(comparison, key);
   const { value } = loaded;
   // A busy machine slows other operations too, and these must not lead the findings about an incident.
   const incident = incidents.find((one) => String(one.compared?.start) === view.selstart);
@@ -154,7 +155,7 @@ function Comparison({
         <Problem failure={found.failure} part="Not checked for incidents" />
       )}
 
-      {!value && (running || (waits && (isFitting || isSearching))) && <Loading text="Comparing …" />}
+      {!value && running && <Loading text="Comparing …" />}
       {failure !== undefined && <Problem failure={failure} />}
       <Warnings texts={[...new Set([...(found.value?.warnings ?? []), ...(value?.changes.warnings ?? [])])]} />
       {value && (

@@ -2,6 +2,7 @@ import { useMemo } from 'preact/hooks';
 
 import { changedAttributesOf, type ChangedAttributes, type Changes, type Finding, type Sides } from '../../api/changes';
 import { useAnswer, type Answer } from '../../state/answer';
+import type { Key } from '../../state/cache';
 import { byClock } from '../../state/clock';
 
 /** Two sides, and how they differ. */
@@ -18,7 +19,8 @@ export function isComparable({ current, baseline }: Changes): boolean {
 /**
  * Loads the attributes that a comparison lacks. The value is the comparison with them, or as it was until they arrive.
  */
-export function useAttributes(compared: Compared | undefined): Answer<Compared> {
+export function useAttributes(after: Answer<Compared | undefined>, key: Key): Answer<Compared> {
+  const compared = after.value;
   const lacking = compared?.changes.attributePlan && isComparable(compared.changes) ? compared : undefined;
   const { value, failure, running } = useAnswer(
     async (signal) =>
@@ -27,6 +29,7 @@ export function useAttributes(compared: Compared | undefined): Answer<Compared> 
         attributes: await changedAttributesOf(lacking.sides, lacking.changes.attributePlan!, signal),
       },
     [lacking],
+    { key: ['attributes', ...key], after },
   );
   // When the clock moves the range, the attributes stay until the next ones arrive.
   const isByClock = useMemo(byClock, [lacking]);

@@ -19,10 +19,10 @@ import { ComparedSpans } from './ComparedSpans';
 
 /** Two traces in one tree, each with its clocks aligned. If no first trace is given, a typical trace like the second is used. */
 export function Compare() {
-  const { a, b, typical, tenant } = useView();
+  const { a, b, typical } = useView();
   const { value: second, failure } = useAnswer(
     async (signal) => (b ? (await OpenTrace.read(b, signal)).refined(signal, true) : undefined),
-    [b, tenant],
+    [b],
   );
   const wantsTypical = !a || typical !== undefined;
   const { value: partners, failure: noneTypical } = useAnswer(
@@ -36,7 +36,7 @@ export function Compare() {
   }, [partners]);
   const first = useAnswer(
     async (signal) => (a ? (await OpenTrace.read(a, signal)).refined(signal, true) : undefined),
-    [a, tenant],
+    [a],
   );
   const both = useAnswer(
     async () => (first.value && second ? first.value.analyst.compared(second.trace) : undefined),

@@ -21,7 +21,8 @@ export function Errors() {
       const [query, range] = [stagesOf(view.q ?? '').spans, await settled(rangeOf(view))];
       return { query, range, ...(await errorGroupsOf(query, range, signal)) };
     },
-    [view.q, view.since, view.start, view.end, view.tenant, again, useTicks()],
+    [view.since, view.start, view.end, again, useTicks()],
+    { key: ['errors', view.q] },
   );
   useEffect(() => {
     document.title = 'Errors – tempo';

@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { useMeasurable } from '../../api/server';
 import { Loading, OnlyTheLast } from '../../parts/Parts';
 import { QueryBar } from '../../query/QueryBar';
+import { RangeAnswer } from '../../state/answer';
 import { useView } from '../../state/url';
 import { Measures } from './Measures';
 
@@ -10,7 +11,8 @@ import { Measures } from './Measures';
 export function Explore() {
   const view = useView();
   const [again, setAgain] = useState(0);
-  const { range, only } = useMeasurable(view, again);
+  const measurable = useMeasurable(view, again);
+  const { range, only } = measurable.value ?? {};
   useEffect(() => {
     document.title = `Services ${view.q ?? ''} – tempo`;
   }, [view.q]);
@@ -19,7 +21,9 @@ export function Explore() {
       <QueryBar view={view} action="Show" onAgain={() => setAgain((n) => n + 1)} />
 
       <OnlyTheLast length={only} />
-      {range ? <Measures view={view} range={range} /> : <Loading text="Counting …" />}
+      <RangeAnswer.Provider value={measurable}>
+        {range ? <Measures view={view} range={range} /> : <Loading text="Counting …" />}
+      </RangeAnswer.Provider>
     </>
   );
 }

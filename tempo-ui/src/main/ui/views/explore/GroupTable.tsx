@@ -37,7 +37,7 @@ export function GroupChoices({ view, by, of, range }: { view: View; by: string; 
   const want = () => setWanted(true);
   const { value: names = [], running } = useAnswer(
     async () => (isWanted ? fieldNames(view.q ?? '', range) : []),
-    [isWanted, view.q, view.tenant],
+    [isWanted, view.q],
   );
   const others = names.filter((name) => !COMMON[name] && !NOT_FOR_GROUPS.test(name));
   return (

@@ -38,7 +38,8 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
   const spansOf = (of: string) => (of === 'requests' ? alsoWith(query, REQUESTS) : selecting(query));
   const namesService = query.includes(SERVICE) || query.includes(FULL_SERVICE);
   const by = view.by ?? (namesService ? 'name' : SERVICE);
-  const { value, failure, running } = useAnswer(
+  const key = [query, wanted, view.of, by];
+  const totals = useAnswer(
     async (signal) => {
       const measure = async (of: string) => {
         const spans = spansOf(of);
@@ -55,8 +56,10 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
       // A service that serves no requests, such as a library, has only other spans to show.
       return isOfService && !view.of && measured.all === 0 ? measure('spans') : measured;
     },
-    [query, wanted, view.of, by, range, view.tenant],
+    [range],
+    { key: ['totals', ...key] },
   );
+  const { value, failure, running } = totals;
   const of = isOfService && value ? value.of : wanted;
   const spans = spansOf(of);
   // All else is asked for at once, and again if the spans fill only a small part of the range.
@@ -67,6 +70,7 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
     async (signal) =>
       value && { by: value.by, range: value.range, spans: value.spans, groups: await value.groups(signal) },
     [value],
+    { key: ['groups', ...key], after: totals },
   );
   const groups = useMemo(
     () => [...(grouped.value?.groups ?? [])].sort((a, b) => ORDERS[order]!(b) - ORDERS[order]!(a)),
@@ -84,8 +88,8 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
       const { series } = await seriesOf(failures, value.range, signal);
       return { spans: value.spans, exemplars: series?.[0]?.exemplars };
     },
-    [value, !view.by, isPointedAt],
-    { inBackground: true },
+    [value, isPointedAt],
+    { key: ['examples', ...key, !view.by], after: totals, inBackground: true },
   );
   const point = () => examples || setPointedAt(true);
   const exemplars = examples?.spans === value?.spans ? examples?.exemplars : undefined;
@@ -99,7 +103,8 @@ export function Measures({ view, range, incidents, isMarked = () => true }: Prop
       const quantiles = `${spans} | quantile_over_time(duration, .5, .95, .99) with (${joinHint(spans)})`;
       return view.by ? undefined : { range: shown, series: (await seriesOf(quantiles, shown, signal)).series ?? [] };
     },
-    [spans, !view.by, shown],
+    [shown],
+    { key: ['durations', spans, !view.by] },
   );
   const noun = of === 'requests' ? 'Served' : 'Spans';
   const title = of !== 'requests' ? 'Spans' : namesService ? 'Served requests' : 'Served by all services';

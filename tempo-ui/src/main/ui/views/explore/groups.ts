@@ -13,8 +13,8 @@ import {
   type Condition,
 } from '../../query/conditions';
 import { alsoWith } from '../../query/spanFilters';
-import { reportNote } from '../../state/partial';
 import type { Range } from '../../state/range';
+import { reportNote } from '../../state/work';
 import { changeIn, type Change, type Step } from './trend';
 
 /** The spans with one value of a field. */
@@ -192,7 +192,7 @@ export async function groupsOf(
 async function groupsOfArrays(spans: string, by: string, range: Range, signal: AbortSignal): Promise<Grouped> {
   const { values } = await fieldValues(by, spans, range);
   const omitted = values.length > MOST_ELEMENTS ? ` Only ${MOST_ELEMENTS} values are listed.` : '';
-  reportNote(`A span with several values counts in the row of each.${omitted}`);
+  reportNote(signal, `A span with several values counts in the row of each.${omitted}`);
   const parts = await Promise.all(
     [...values.slice(0, MOST_ELEMENTS), 'nil'].map((value) =>
       groupsOf(narrowed(spans, { field: by, operator: '=', value }), by, range, signal),

@@ -3,13 +3,13 @@ import { useEffect, useState } from 'preact/hooks';
 import { askDiagnosis } from '../../api/diagnosis';
 import { incidentsOf, type Incident, type Incidents } from '../../api/incidents';
 import { visible } from '../../api/values';
+import { time } from '../../parts/format';
 import { titleOf } from '../../parts/IncidentCard';
 import { changesLink, periodOf, rangeOfIncident } from '../../parts/incidents';
 import { Loading, Problem, Warnings } from '../../parts/Parts';
 import { serviceLink } from '../../parts/services';
 import { stagesOf } from '../../query/stages';
 import { useAnswer } from '../../state/answer';
-import { pause } from '../../state/clock';
 import { useBannerForMessage } from '../../state/missing';
 import type { Range } from '../../state/range';
 import { addressOf, linkTo, type View } from '../../state/url';
@@ -26,26 +26,25 @@ function incidentWithId(id: string, q: string, signal: AbortSignal): Promise<Inc
   return askDiagnosis(`api/incidents/${encodeURIComponent(id)}`, { q, attributes: 'false', chart: 'true' }, signal);
 }
 
+function isWatched({ ongoing, endUnixMs }: Incident): boolean {
+  return ongoing || Date.now() - endUnixMs < WATCHED_MILLIS;
+}
+
 /** One incident: its figure up to now, its root cause, and its traces. An alert's link leads here. */
 export function IncidentPage({ view }: { view: View }) {
-  const [loads, setLoads] = useState(0);
-  const { value, failure } = useAnswer(
+  const { value, failure, updatedAt } = useAnswer(
     (signal) => incidentWithId(view.incident!, stagesOf(view.q ?? '').spans, signal),
-    [view.q, view.tenant, loads],
-    { inBackground: loads > 0 },
+    [],
+    {
+      key: ['incident', view.incident, view.q],
+      every: (known) => Boolean(known?.incidents.some(isWatched)) && AGAIN_MILLIS,
+    },
   );
   const incident = value?.incidents[0];
   useEffect(() => {
-    let isShown = true;
     if (incident) {
       document.title = `${visible(titleOf(incident))} – tempo`;
-      if (incident.ongoing || Date.now() - incident.endUnixMs < WATCHED_MILLIS) {
-        void pause(AGAIN_MILLIS).then(() => isShown && setLoads((n) => n + 1));
-      }
     }
-    return () => {
-      isShown = false;
-    };
   }, [incident]);
   if (!incident) {
     return failure === undefined ? <Loading text="Looking for the incident …" /> : <Problem failure={failure} />;
@@ -82,6 +81,7 @@ export function IncidentPage({ view }: { view: View }) {
         </p>
         <DownloadReport incident={incident} range={range} warnings={value.warnings} />
       </header>
+      {failure !== undefined && <Problem failure={failure} part={`Not refreshed since ${time(updatedAt!)}`} />}
       <Warnings texts={value.warnings} />
       <Figure incident={incident} />
       <RootCause incident={incident} range={range} />
@@ -135,8 +135,8 @@ function Traces({ incident, during }: { incident: Incident; during: Range }) {
   const search = { q: incident.affectedQuery, start: String(range.start), end: String(range.end) };
   const { value: found, failure } = useAnswer(
     (signal) => newestTraces(incident, during, signal),
-    [search.q, range.start, range.end],
-    { inBackground: true },
+    [range.start, range.end],
+    { key: ['traces', incident.id, search.q], inBackground: true },
   );
   const limits = useBannerForMessage(found?.message);
   return (

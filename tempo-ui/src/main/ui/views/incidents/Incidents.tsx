@@ -24,7 +24,8 @@ function AllIncidents({ view }: { view: View }) {
   const [again, setAgain] = useState(0);
   const { value, failure, running } = useAnswer(
     async (signal) => incidentsOf(stagesOf(view.q ?? '').spans, await settled(rangeOf(view)), signal),
-    [view.q, view.since, view.start, view.end, view.tenant, again, useTicks()],
+    [view.since, view.start, view.end, again, useTicks()],
+    { key: ['incidents', view.q] },
   );
   useEffect(() => {
     document.title = 'Incidents – tempo';

@@ -1,6 +1,5 @@
 import { h, render, type VNode } from 'preact';
 
-import { pause } from '../../state/clock';
 import { HasBanner } from '../../state/missing';
 
 const LOOK_EVERY_MILLIS = 100;
@@ -22,7 +21,7 @@ export async function staticPage(title: string, content: VNode, signal: AbortSig
     for (let calm = 0; calm < 2; calm = isComplete(stage) ? calm + 1 : 0) {
       stage.querySelectorAll<HTMLElement>('.rest[aria-expanded=false]').forEach((button) => button.click());
       stage.querySelectorAll('details').forEach((fold) => (fold.open = true));
-      await pause(LOOK_EVERY_MILLIS);
+      await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MILLIS));
       signal.throwIfAborted();
     }
     freeze(stage);

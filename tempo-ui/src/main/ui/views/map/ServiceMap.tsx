@@ -24,15 +24,17 @@ const MOST_NAMED = 3;
 export function ServiceMap() {
   const view = useView();
   const [again, setAgain] = useState(0);
-  const { range, only } = useMeasurable(view, again);
+  const after = useMeasurable(view, again);
+  const { range, only } = after.value ?? {};
   const { value, failure, running } = useAnswer<Graph | undefined>(
     async (signal) => range && mapOf(selecting(view.q ?? ''), range, signal),
-    [view.q, range, view.tenant],
+    [range],
+    { key: ['map', view.q], after },
   );
   const found = useAnswer(
     async (signal) => range && incidentsOf(stagesOf(view.q ?? '').spans, range, signal, { quick: true }),
-    [view.q, range, view.tenant],
-    { inBackground: true, deferred: true },
+    [range],
+    { key: ['incidents', view.q], after, inBackground: true, deferred: true },
   );
   const ongoing = found.value?.incidents.filter(({ ongoing }) => ongoing) ?? [];
   useEffect(() => {

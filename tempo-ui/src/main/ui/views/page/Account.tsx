@@ -3,18 +3,19 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { signIn, signOut, useSession } from '../../api/session';
 import { visible } from '../../api/values';
 import { Problem } from '../../parts/Parts';
-import { signedIn, useSignIn } from '../../state/signIn';
+import { reloadAllTabs, useChallenge, useRealTenant } from '../../state/signIn';
 import { change, useView } from '../../state/url';
 
 /** The part of the header with the tenant, and with sign-in and sign-out. */
 export function Account() {
   const { tenant } = useView();
   const { name, tenants = [] } = useSession();
-  const { challenger } = useSignIn();
+  const challenge = useChallenge();
+  const shownTenant = useRealTenant();
+  const [notSignedOut, setNotSignedOut] = useState<Error>();
   const dialog = useRef<HTMLDialogElement>(null);
-  useEffect(() => (challenger ? dialog.current?.showModal() : dialog.current?.close()), [challenger]);
-  const any = tenants.includes('*');
-  const own = any ? [] : tenants;
+  useEffect(() => (challenge ? dialog.current?.showModal() : dialog.current?.close()), [challenge]);
+  const own = tenants.includes('*') ? [] : tenants;
   const foreign = tenant !== undefined && own.length > 0 && !own.includes(tenant);
   useEffect(() => {
     if (!tenant && own.length > 1) {
@@ -36,7 +37,7 @@ export function Account() {
             </option>
           ))}
         </select>
-      ) : any && tenant ? (
+      ) : own.length === 0 && tenant ? (
         <button
           type="button"
           class="tenant"
@@ -46,35 +47,53 @@ export function Account() {
           {tenant}
         </button>
       ) : (
-        tenant && (
+        shownTenant && (
           <span class="tenant" title="Tenant">
-            {tenant}
+            {shownTenant}
           </span>
         )
       )}
-      {challenger ? (
+      {challenge ? (
         <button type="button" class="main" onClick={() => dialog.current?.showModal()}>
           Sign in
         </button>
       ) : (
         name && (
-          <button type="button" title={`Signed in as ${visible(name)}`} onClick={() => void signOut()}>
+          <button
+            type="button"
+            title={`Signed in as ${visible(name)}`}
+            onClick={() => void signOut().catch(setNotSignedOut)}
+          >
             Sign out
           </button>
         )
       )}
       <dialog ref={dialog} aria-labelledby="sign-in-title">
         <h2 id="sign-in-title">Sign in</h2>
-        {challenger === 'server' && <TokenForm />}
-        {challenger === 'proxy' && <ProxySignIn />}
+        {challenge?.by === 'server' && <TokenForm reason={challenge.reason} />}
+        {challenge?.by === 'proxy' && <ProxySignIn />}
       </dialog>
+      {notSignedOut && (
+        <dialog ref={showModal} aria-labelledby="sign-out-title" onClose={() => setNotSignedOut(undefined)}>
+          <h2 id="sign-out-title">You are still signed in</h2>
+          <p role="alert">{visible(notSignedOut.message)}</p>
+          <p>This browser keeps the token until you sign out again, or delete the cookies of this site.</p>
+          <form method="dialog">
+            <button class="main">Close</button>
+          </form>
+        </dialog>
+      )}
     </>
   );
 }
 
-function TokenForm() {
+function showModal(dialog: HTMLDialogElement | null): void {
+  dialog?.showModal();
+}
+
+function TokenForm({ reason }: { reason?: string }) {
   const field = useRef<HTMLInputElement>(null);
-  const [failure, setFailure] = useState<unknown>();
+  const [failure, setFailure] = useState<unknown>(reason && `Your sign-in has ended: ${reason}`);
   const submit = (event: Event) => {
     event.preventDefault();
     signIn(field.current?.value.trim() ?? '').catch(setFailure);
@@ -114,7 +133,7 @@ function ProxySignIn() {
         </a>
         , then continue here.
       </p>
-      <button type="button" class="main" onClick={signedIn}>
+      <button type="button" class="main" onClick={reloadAllTabs}>
         Continue
       </button>
     </>

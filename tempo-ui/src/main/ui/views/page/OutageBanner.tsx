@@ -1,32 +1,35 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 
 import { rootAddress, send } from '../../api/client';
 import { serverSettings } from '../../api/server';
 import { visible } from '../../api/values';
 import { time } from '../../parts/format';
+import { usePoll } from '../../state/answer';
+import { useUnreachable } from '../../state/connection';
 import { OTHER_CAUSE, useGaps, type Gap } from '../../state/missing';
 import { addressOf } from '../../state/url';
-import { useWork } from '../../state/work';
+import { oldestOf, useWork } from '../../state/work';
 
 const CHECK_MILLIS = 2000;
 
 /** `/ready` needs no role. */
-async function lacksQuerier(): Promise<boolean> {
+async function lacksQuerier(signal: AbortSignal): Promise<boolean> {
   const { mode } = await serverSettings();
   return (
-    mode === 'microservices' && (await (await send(rootAddress('ready'))).text()).includes('no querier is connected')
+    mode === 'microservices' &&
+    (await (await send(rootAddress('ready'), { signal })).text()).includes('no querier is connected')
   );
 }
 
 /** Checks while the page waits for a query, and from then on until a querier is back. */
 function useLacksQuerier(): boolean {
   const [lacks, setLacks] = useState(false);
-  const isWatched = useWork().some(({ signal }) => !signal.aborted) || lacks;
-  useEffect(() => {
-    const check = () => void lacksQuerier().then(setLacks, () => setLacks(false));
-    const timer = isWatched ? setInterval(check, CHECK_MILLIS) : undefined;
-    return () => clearInterval(timer);
-  }, [isWatched]);
+  const isWatched = useWork((all) => all.some(({ isAwaited }) => isAwaited)) || lacks;
+  usePoll(
+    (signal) => lacksQuerier(signal).then(setLacks, () => setLacks(false)),
+    [isWatched],
+    () => isWatched && CHECK_MILLIS,
+  );
   return lacks;
 }
 
@@ -35,6 +38,19 @@ function period({ since, isRecent }: Gap): string {
     return `Spans since ${time(since)}`;
   }
   return isRecent ? 'The spans of the last minutes' : 'Spans from anywhere in this time range';
+}
+
+/** The one notice of a server that does not respond. The style sheet hides the failures of the page's parts meanwhile. */
+export function ConnectionBanner() {
+  const asOf = useWork(oldestOf);
+  return useUnreachable() ? (
+    <p class="note outage unreachable" role="alert">
+      <span>
+        <strong>The server does not respond.</strong>
+        {`${asOf ? ` This page is as of ${time(asOf)}, and` : ' This page'} continues when the server is back.`}
+      </span>
+    </p>
+  ) : null;
 }
 
 /** The one place on a page that says why data is missing. */

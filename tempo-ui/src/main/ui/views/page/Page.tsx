@@ -9,8 +9,9 @@ import { addressOf, useView, type View } from '../../state/url';
 import { Search } from '../search/Search';
 import { Account } from './Account';
 import { HeaderMenu } from './HeaderMenu';
-import { OutageBanner } from './OutageBanner';
+import { ConnectionBanner, OutageBanner } from './OutageBanner';
 import { useTraceQl } from './plainQuery';
+import { TenantForm } from './TenantForm';
 
 const TraceView = later(
   () => import('../trace/TraceView').then((view) => view.TraceView),
@@ -115,11 +116,18 @@ export function Page() {
           ?
         </button>
       </header>
+      <ConnectionBanner />
       {page !== 'status' && <OutageBanner />}
       <main class={page === 'incidents' || page === 'service' ? `${page}-view` : page} tabIndex={-1}>
         {/* A hidden heading for the views that have no visible one. */}
         {LINKS.map(([name, text]) => name === tab && <h1 class="unseen">{text}</h1>)}
-        {page === 'trace' ? <TraceView key={view.id} /> : isTraceQl && <Shown key={view.exact} />}
+        <TenantForm />
+        {/* No part keeps the results of another tenant. */}
+        {page === 'trace' ? (
+          <TraceView key={`${view.tenant} ${view.id}`} />
+        ) : (
+          isTraceQl && <Shown key={`${view.tenant} ${view.exact}`} />
+        )}
       </main>
       <dialog ref={help} aria-labelledby="help-title">
         <h2 id="help-title">Help</h2>

@@ -1,7 +1,8 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 
 import { translate } from '../../query/translate';
 import { isPlain } from '../../query/typed';
+import { useAnswer } from '../../state/answer';
 import { typedIn } from '../../state/chosen';
 import { rangeOf } from '../../state/range';
 import { change, type View } from '../../state/url';
@@ -11,31 +12,31 @@ export function useTraceQl(view: View): boolean {
   const [asItIs, setAsItIs] = useState('');
   const { q = '' } = view;
   const isReady = !isPlain(q) || q === asItIs;
-  useEffect(() => {
-    const control = new AbortController();
-    if (!isReady) {
-      translate(q, rangeOf(view), control.signal).then(
-        ({ query, traceID }) => {
-          setAsItIs(query);
-          change(traceID ? { p: 'trace', id: traceID, q: undefined } : { q: query, typed: q }, true);
-        },
-        // The page then says what is wrong.
-        () => control.signal.aborted || setAsItIs(q),
-      );
-    }
-    return () => control.abort();
-  }, [q, isReady]);
+  const { failure } = useAnswer(
+    async (signal) => {
+      if (!isReady) {
+        const { query, traceID } = await translate(q, rangeOf(view), signal);
+        setAsItIs(query);
+        change(traceID ? { p: 'trace', id: traceID, q: undefined } : { q: query, typed: q }, true);
+      }
+    },
+    [q, isReady, view.tenant],
+    { inBackground: true },
+  );
   // A key is searched as a word if the time range does not have it, so such a text may mean more in another range.
   const typed = typedIn(view);
-  useEffect(() => {
-    const control = new AbortController();
-    if (typed !== q && q.includes('words(') && /[=<>~:]/.test(typed) && isPlain(typed)) {
-      translate(typed, rangeOf(view), control.signal).then(
-        ({ query, traceID }) => traceID || query === q || change({ q: query, typed }, true),
-        () => {}, // the page has the earlier translation, and reports a server that does not answer
-      );
-    }
-    return () => control.abort();
-  }, [typed, view.since, view.start, view.end]);
-  return isReady;
+  useAnswer(
+    async (signal) => {
+      if (typed !== q && q.includes('words(') && /[=<>~:]/.test(typed) && isPlain(typed)) {
+        const { query, traceID } = await translate(typed, rangeOf(view), signal);
+        if (!traceID && query !== q) {
+          change({ q: query, typed }, true);
+        }
+      }
+    },
+    [typed, view.since, view.start, view.end],
+    { inBackground: true },
+  );
+  // After a failure, the page says what is wrong.
+  return isReady || failure !== undefined;
 }

@@ -6,16 +6,16 @@ import { visible } from '../../api/values';
 import { about, count } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
-import { useView } from '../../state/url';
+import { reloadAllTabs, useRealTenant } from '../../state/signIn';
 
 /** A proxy may hide itself from the server, as nginx does by default, but not its name from the browser. */
 const LOOPBACK = /^((.+\.)?localhost\.?|127(\.\d+){3}|\[::1\])$/;
 
 /** On a developer's own server, the button that deletes all traces. */
 export function Clear() {
-  const { tenant } = useView();
+  const tenant = useRealTenant();
   const [isOpen, setOpen] = useState(false);
-  const { value: settings } = useAnswer(serverSettings, [tenant], { inBackground: true });
+  const { value: settings } = useAnswer(serverSettings, [], { inBackground: true });
   return settings?.clear && LOOPBACK.test(location.hostname) ? (
     <div class="delete-all">
       <button type="button" class="quiet" onClick={() => setOpen(true)}>
@@ -36,13 +36,10 @@ function Confirmation({ tenant, onClose }: { tenant: string | undefined; onClose
     const report = (obstacle?: string) => setProgress(obstacle ? `Deleting: ${obstacle} …` : 'Deleting …');
     report();
     setFailure(undefined);
-    redactAll(report).then(
-      () => location.reload(),
-      (reason: unknown) => {
-        setProgress(undefined);
-        setFailure(reason);
-      },
-    );
+    redactAll(report).then(reloadAllTabs, (reason: unknown) => {
+      setProgress(undefined);
+      setFailure(reason);
+    });
   };
   return (
     <dialog ref={dialog} class="clear" aria-labelledby="clear-title" onClose={onClose}>

@@ -1,4 +1,4 @@
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useMemo } from 'preact/hooks';
 
 import { askJson } from '../../api/client';
 import { SCAN_LIMIT, withHint } from '../../api/metrics';
@@ -13,7 +13,6 @@ import { translate } from '../../query/translate';
 import { isPlain } from '../../query/typed';
 import { useAnswer } from '../../state/answer';
 import { typedIn } from '../../state/chosen';
-import { pause } from '../../state/clock';
 import type { Range } from '../../state/range';
 import { useClockSkew } from '../../state/serverClock';
 import { currentView, linkChoosing, type View } from '../../state/url';
@@ -36,7 +35,6 @@ let repeatedAt = -Infinity;
 type Reason =
   | { kind: 'no spans'; port: number }
   | { kind: 'none then'; traces: FoundTrace[] }
-  | { kind: 'failed'; failure: unknown }
   | { kind: 'none match'; advice?: Suggestions; last?: number };
 
 async function newestOf(query: string, range: Range, signal: AbortSignal): Promise<number | undefined> {
@@ -62,65 +60,56 @@ async function arrived(signal: AbortSignal): Promise<FoundTrace[]> {
   return (await askJson<SearchAnswer>('api/search', parameters, signal)).traces ?? [];
 }
 
+/** Looks for similar queries that find something, and for an earlier match. */
+async function advised(view: View, range: Range, signal: AbortSignal, show: (reason: Reason) => void): Promise<Reason> {
+  const [query, now] = [view.q ?? '', Math.ceil(Date.now() / 1000)];
+  show({ kind: 'none match' });
+  const advice = await suggest(stagesOf(query).spans || '{ }', range, signal);
+  if (range.start <= now - DAY) {
+    return { kind: 'none match', advice };
+  }
+  show({ kind: 'none match', advice });
+  const [day, typed] = [{ start: now - DAY, end: now }, typedIn(view)];
+  const meant = isPlain(typed) ? (await translate(typed, day, signal)).query : query;
+  return { kind: 'none match', advice, last: await newestOf(stagesOf(meant).spans, day, signal) };
+}
+
 /** Says why nothing was found, and what to do. While there are no spans at all, it waits for the first. */
 export function NoResults({ view, range, onSpans }: { view: View; range: Range; onSpans(): void }) {
-  const [reason, setReason] = useState<Reason>();
   const query = view.q ?? '';
   const skew = useClockSkew();
-  useEffect(() => {
-    const control = new AbortController();
-    const { signal } = control;
-
-    const look = async (): Promise<void> => {
-      const now = Math.ceil(Date.now() / 1000);
-      if (query && (await newestOf('{}', range, signal))) {
-        setReason({ kind: 'none match' });
-        setReason({ kind: 'none match', advice: await suggest(stagesOf(query).spans || '{ }', range, signal) });
-        if (range.start > now - DAY) {
-          const [day, typed] = [{ start: now - DAY, end: now }, typedIn(view)];
-          const meant = isPlain(typed) ? (await translate(typed, day, signal)).query : query;
-          const last = await newestOf(stagesOf(meant).spans, day, signal);
-          setReason((known) => (known?.kind === 'none match' ? { ...known, last } : known));
-        }
-        return;
+  const lookedAt = useMemo(() => ({ millis: -Infinity }), [query, range.start, range.end]);
+  const { value: reason, failure } = useAnswer<Reason | undefined>(
+    async (signal, show) => {
+      const now = Date.now();
+      if (lookedAt.millis < 0 && query && (await newestOf('{}', range, signal))) {
+        return advised(view, range, signal, show);
       }
-      let traces = await newestAnywhere(signal);
-      while (traces.length === 0 && !signal.aborted) {
-        setReason({ kind: 'no spans', port: (await serverSettings()).otlpHttpPort ?? OTLP_HTTP_PORT });
-        const pausedAt = Date.now();
-        await pause(LOOK_AGAIN_MILLIS);
-        // While the tab was hidden, spans may have moved to blocks. The server may be restarting.
-        const search = Date.now() - pausedAt > CURSOR_LASTS_MILLIS ? newestAnywhere : arrived;
-        traces = await search(signal).catch(() => []);
-      }
-      if (signal.aborted) {
-        return;
+      // While the tab was hidden, spans may have moved to blocks.
+      const traces = await (now - lookedAt.millis > CURSOR_LASTS_MILLIS ? newestAnywhere : arrived)(signal);
+      lookedAt.millis = now;
+      if (traces.length === 0) {
+        return { kind: 'no spans', port: (await serverSettings()).otlpHttpPort ?? OTLP_HTTP_PORT };
       }
       const isInRange = (trace: FoundTrace) => startMillis(trace) >= 1000 * range.start && !isAhead(trace);
       if (!view.end && traces.some(isInRange) && performance.now() - repeatedAt > REPEAT_MILLIS) {
         repeatedAt = performance.now();
         onSpans();
-      } else {
-        setReason({ kind: 'none then', traces: newestFirst(traces) });
+        return undefined;
       }
-    };
-    // Advice is optional.
-    look().catch(
-      (failure: unknown) =>
-        signal.aborted || setReason((known) => (known?.kind === 'none match' ? known : { kind: 'failed', failure })),
-    );
-    return () => {
-      control.abort();
-    };
-  }, [query, range.start, range.end]);
+      return { kind: 'none then', traces: newestFirst(traces) };
+    },
+    [lookedAt],
+    { inBackground: true, interimAfterMillis: 0, every: (known) => known?.kind === 'no spans' && LOOK_AGAIN_MILLIS },
+  );
+  // Advice is optional.
   if (!reason) {
-    return null;
+    return failure === undefined ? null : (
+      <Problem failure={failure} part="No traces in this time, and other times were not searched" />
+    );
   }
   if (reason.kind === 'no spans') {
     return <FirstSpan port={reason.port} />;
-  }
-  if (reason.kind === 'failed') {
-    return <Problem failure={reason.failure} part="No traces in this time, and other times were not searched" />;
   }
   if (reason.kind === 'none then') {
     const newest = reason.traces[0]!;

@@ -1,5 +1,3 @@
-import { useMemo } from 'preact/hooks';
-
 import { incidentsOf, type Incidents } from '../../api/incidents';
 import type { Release } from '../../api/releases';
 import { requestsOf, type Requests } from '../../api/requests';
@@ -11,7 +9,6 @@ import { useReleases } from '../../parts/ReleaseMarks';
 import { selecting } from '../../query/spanFilters';
 import { measures } from '../../query/stages';
 import { useAnswer, type Answer } from '../../state/answer';
-import { byClock } from '../../state/clock';
 import type { Range } from '../../state/range';
 import { change, type View } from '../../state/url';
 import { densityOf, nounOf, type Density } from './density';
@@ -33,45 +30,36 @@ export interface Counts {
  * asked for again in that part, for finer steps.
  *
  * @param more whether more traces may match than are listed
+ * @param after runs while the range is still that of an earlier search
  */
-export function useCounts(view: View, range: Range, more: boolean): Counts {
-  const density = useDensity(view, range, more);
+export function useCounts(view: View, range: Range, more: boolean, after: Answer<unknown>): Counts {
+  const density = useDensity(view, range, more, after);
   const query = view.q ?? '';
   const needsTotals = more && nounOf(view) !== 'request' && !measures(query);
   const totals = useAnswer(
     async (signal) => (needsTotals ? requestsOf(selecting(query), await settled(range), signal) : undefined),
-    [query, needsTotals, range, view.tenant],
+    [range],
+    { key: ['totals', query, needsTotals], after },
   );
   const part = density.value?.part;
-  const { value: releases } = useReleases(more && !measures(query) ? (part ?? range) : undefined);
+  const { value: releases } = useReleases(more && !measures(query) ? (part ?? range) : undefined, false, after);
   const found = useAnswer(
     async (signal) => (view.q ? undefined : incidentsOf('', await settled(range), signal, { quick: true })),
-    [!view.q, range.start, range.end, view.tenant],
-    { inBackground: true, deferred: !view.q },
+    [range.start, range.end],
+    { key: ['incidents', !view.q], after, inBackground: true, deferred: !view.q },
   );
   return { density, totals, releases, found };
 }
 
 /** Counts all matches of a search that lists only some, once for its chart and its summary. */
-function useDensity(view: View, range: Range, more: boolean): Answer<Density | undefined> {
+function useDensity(view: View, range: Range, more: boolean, after: Answer<unknown>): Answer<Density | undefined> {
   const noun = nounOf(view);
   const wanted = more && !measures(view.q ?? '');
-  const request = useMemo(() => ({}), [wanted, view.q, noun, range, view.tenant]);
-  const answer = useAnswer<{ request: object; density?: Density }>(
-    async (signal, show) => {
-      if (!wanted) {
-        return { request };
-      }
-
-      const showInterim = (density: Density) => show({ request, density });
-      return { request, density: await densityOf(view.q ?? '', noun, await settled(range), signal, showInterim) };
-    },
-    [request],
+  return useAnswer<Density | undefined>(
+    async (signal, show) => (wanted ? densityOf(view.q ?? '', noun, await settled(range), signal, show) : undefined),
+    [range],
+    { key: ['density', view.q, noun, wanted], after },
   );
-  // The first render of a new search still has the answer of the previous one.
-  const isOutdated = answer.value !== undefined && answer.value.request !== request && !byClock();
-  const value = answer.value?.density;
-  return isOutdated ? { value, running: true } : { ...answer, value };
 }
 
 /** A chart of all matches by time and duration: each trace if all are listed, else a heatmap of counts. */

@@ -3,17 +3,18 @@ import { measurable } from '../../api/server';
 import { Chart } from '../../parts/Chart';
 import { OnlyTheLast, Problem } from '../../parts/Parts';
 import { calculates, stagesOf } from '../../query/stages';
-import { useAnswer } from '../../state/answer';
+import { useAnswer, type Answer } from '../../state/answer';
 import type { Range } from '../../state/range';
 
 /** A chart of the result of a metrics query. */
-export function QueryChart({ query, range }: { query: string; range: Range }) {
+export function QueryChart({ query, range, after }: { query: string; range: Range; after: Answer<unknown> }) {
   const { value, failure } = useAnswer(
     async (signal) => {
       const covered = await measurable(range);
       return { ...(await seriesOf(query, covered.range, signal)), ...covered, query };
     },
-    [query, range],
+    [range],
+    { key: ['chart', query], after },
   );
   if (failure !== undefined) {
     return <Problem failure={failure} />;

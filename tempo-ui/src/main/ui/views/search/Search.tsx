@@ -64,7 +64,7 @@ export function Search() {
   const leave = (link: string) =>
     leaveResults({
       address: location.search,
-      state: { ...state, running: false },
+      state,
       scrollTop: document.querySelector('main')!.scrollTop,
       link,
       paused,
@@ -81,7 +81,8 @@ export function Search() {
     settled !== undefined ||
     answer.nextPage !== undefined ||
     ((running || Boolean(cancelled)) && traces.length >= limit);
-  const counts = useCounts(charted, present, isAhead || (more && traces.length > 0));
+  const after = { running: state.isOutdated && !isAhead };
+  const counts = useCounts(charted, present, isAhead || (more && traces.length > 0), after);
   // The counts may arrive before the list. Those of a few traces wait, since the list then replaces them by dots.
   const hasEarlyParts =
     isAhead &&
@@ -104,7 +105,7 @@ export function Search() {
       <div class={running ? 'progress running' : 'progress'} aria-hidden="true">
         <i style={{ width: `${totalJobs > 0 ? Math.max(4, (100 * completedJobs) / totalJobs) : 30}%` }} />
       </div>
-      {measures(query) && <QueryChart query={query} range={present} />}
+      {measures(query) && <QueryChart query={query} range={present} after={after} />}
       {traces.length === 0 && status && <div class="summary">{status}</div>}
       {(traces.length > 0 || hasEarlyParts) && (
         <Overview traces={traces} more={more || hasEarlyParts} {...counts} view={hasEarlyParts ? view : answered} />

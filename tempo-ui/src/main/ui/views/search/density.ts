@@ -24,7 +24,8 @@ import {
 } from '../../query/conditions';
 import type { Axis } from '../../query/selection';
 import { alsoWith, fittedAnswer, partOf, selecting } from '../../query/spanFilters';
-import { countsExactly, estimateReporter } from '../../state/estimates';
+import { countsExactly } from '../../state/estimates';
+import { reportEstimate } from '../../state/work';
 import type { Range } from '../../state/range';
 import type { View } from '../../state/url';
 
@@ -153,7 +154,6 @@ async function histogramOf(
   const isFailed = (one: Series) => labelOf(one, outcome) === 'failed';
   // A sample does not join split traces, and saves nothing if all spans have failed.
   const maySample = noun === 'span' && testsSingleSpans(query) && !filterOf(query)?.some(isFailure) && !countsExactly();
-  const reportEstimate = estimateReporter();
   const count = async (part: Range) => {
     let answer = await seriesOf(maySample ? withHint(histogram(all), SMALL_SCAN) : histogram(all), part, signal);
     if (maySample && isFromSample(answer)) {
@@ -161,7 +161,7 @@ async function histogramOf(
       // A step in which the sample has missed all spans would look as if all had failed.
       const sampledSteps = new Set(stepsWithSpans(answer));
       if (stepsWithSpans(failures).every((step) => sampledSteps.has(step))) {
-        reportEstimate();
+        reportEstimate(signal);
         return {
           series: [...(answer.series ?? []).filter((one) => !isFailed(one)), ...(failures.series ?? [])],
           isSampled: true,

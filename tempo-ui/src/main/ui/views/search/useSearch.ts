@@ -1,17 +1,16 @@
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useMemo, useRef, useState } from 'preact/hooks';
 
 import { SCAN_LIMIT } from '../../api/metrics';
 import { search, type FoundTrace, type SearchAnswer, type SearchRequest } from '../../api/search';
 import { isBusy } from '../../api/settled';
 import { filterOf, isWords, splitExclusion } from '../../query/conditions';
 import { calculates, stagesOf, written } from '../../query/stages';
+import { useAnswer, useRequest } from '../../state/answer';
 import { typedIn } from '../../state/chosen';
-import { leading } from '../../state/deferral';
 import { ARRIVING_SECONDS, rangeOf, type Range } from '../../state/range';
 import { rememberQuery } from '../../state/recent';
-import { useRetries } from '../../state/retry';
 import type { View } from '../../state/url';
-import { Work } from '../../state/work';
+import { CANCELLED } from '../../state/work';
 import { folded } from './folding';
 import { isArriving, nanosOf, startMillis } from './Results';
 
@@ -37,7 +36,7 @@ const RELOAD_MILLIS = 600_000;
 export type Refresh = (signal: AbortSignal, isWanted: () => boolean, changedSince: number) => Promise<boolean>;
 
 /** The results of a search so far. */
-export interface SearchState {
+interface Listed {
   answer: SearchAnswer;
   /** The query and range of the results. The old results stay until the next ones arrive. */
   query: string | undefined;
@@ -46,7 +45,12 @@ export interface SearchState {
   refreshed?: Range;
   /** The part of the range that is listed, if its newest traces are left out. */
   settled?: Range;
+}
+
+export interface SearchState extends Listed {
   running: boolean;
+  /** Whether the results are still those of an earlier run. */
+  isOutdated: boolean;
   /** The range of the last search that had a full page of traces still arriving, and so listed none at once. */
   crowded?: Range;
   /** Whether the user stopped the search, so that the results may be incomplete. */
@@ -86,123 +90,100 @@ export function useSearch(
   view: View,
   limit: number,
   run: number,
-  restored?: SearchState,
+  restored?: Listed,
 ): {
   state: SearchState;
   asked: Range;
   showMore(): void;
   refresh: Refresh;
 } {
-  const [state, setState] = useState<SearchState>(
-    restored ?? { answer: {}, query: view.q, range: rangeOf(view), running: true },
-  );
-  const work = useRef<Work>();
-  const begin = () => (work.current = new Work(() => setState((old) => ({ ...old, running: false, cancelled: true }))));
-  const skip = useRef(restored !== undefined);
-  const retries = useRetries(state.cancelled || state.failure);
-  const asked = useMemo(
-    () => (skip.current ? state.range : rangeOf(view)),
-    [view.q, view.since, view.start, view.end, view.order, view.tenant, limit, run, retries],
-  );
-  useEffect(() => {
-    if (skip.current) {
-      skip.current = false;
-      return () => work.current?.abort();
-    }
-    const [query, range] = [view.q, asked];
-    if (calculates(view.q ?? '')) {
-      setState({ answer: {}, query, range, running: false });
-      return undefined;
-    }
-    const own = begin();
-    setState((old) => ({ ...old, running: true, cancelled: false, failure: undefined }));
-    const load = async () => {
-      try {
-        const list = await listOf(view, range, limit, own.signal, (answer) => {
-          if (!isCrowded(answer, view, limit)) {
-            setState({ answer, query, range, running: true });
-          } else if (answer.traces!.length >= limit) {
-            setState((old) => ({ ...old, crowded: range }));
-          }
-        });
-        own.end();
-        setState({ ...list, query, range, running: false });
-        if (view.q && list.answer.traces?.length) {
-          rememberQuery(typedIn(view));
-        }
-      } catch (failure) {
-        if (!own.signal.aborted) {
-          own.end();
-          setState({ answer: {}, query, range, running: false, failure });
-        }
+  const asked = useMemo(() => rangeOf(view), [view.q, view.since, view.start, view.end, view.order, limit, run]);
+  const first = useRef(asked);
+  const [crowded, setCrowded] = useState<Range>();
+  const none: Listed = { answer: {}, query: view.q, range: asked };
+  const request = useRequest<Listed>(
+    async (signal, show) => {
+      if (calculates(view.q ?? '')) {
+        return none;
       }
-    };
-    leading(load());
-    return () => {
-      own.abort();
-      work.current?.abort();
-    };
-  }, [asked]);
-  const showMore = async () => {
-    work.current?.end();
-    const own = begin();
-    const { answer: before, query, range, settled } = state;
-    const request = {
-      query: withKnown(query ?? '', view.order === 'longest'),
-      range: settled ?? range,
-      limit: PAGE,
-      page: before.nextPage,
-    };
-    setState((old) => ({
-      ...old,
-      answer: { ...before, metrics: {} },
-      running: true,
-      cancelled: false,
-      failure: undefined,
-    }));
-    try {
-      let last: SearchAnswer = {};
-      // A page is empty if earlier ones had all its traces.
-      do {
-        for await (const answer of search(request, own.signal)) {
-          last = answer;
-          // Only whole pages are added, so that a cancelled one can be asked for again.
-          setState((old) => ({ ...old, answer: { ...old.answer, metrics: answer.metrics } }));
+      const list = await listOf(view, asked, limit, signal, (answer) => {
+        if (!isCrowded(answer, view, limit)) {
+          show({ ...none, answer });
+        } else if (answer.traces!.length >= limit) {
+          setCrowded(asked);
         }
-        request.page = last.nextPage;
-      } while (request.page && !last.traces?.length);
-      own.end();
-      setState((old) => ({ ...old, answer: { ...last, traces: appended(old.answer, last) }, running: false }));
-    } catch (failure) {
-      if (!own.signal.aborted) {
-        own.end();
-        setState((old) => ({ ...old, running: false, failure }));
+      });
+      if (view.q && list.answer.traces?.length) {
+        rememberQuery(typedIn(view));
       }
-    }
+      return { ...none, ...list };
+    },
+    [asked],
+    {
+      key: ['search', view.q, view.order, limit],
+      initial: restored && asked === first.current ? { value: restored } : undefined,
+      interimAfterMillis: 0,
+    },
+  );
+  const { value, isInterim, ...loaded } = request.answer;
+  // Of a search that has failed, no part is listed.
+  const listed = (isInterim && loaded.failure instanceof Error && loaded.failure !== CANCELLED ? none : value) ?? none;
+
+  const [click, setClick] = useState<{ asked: Range }>();
+  const wantsMore = click?.asked === asked;
+  const more = useAnswer(
+    async (signal) => {
+      if (wantsMore) {
+        request.update({ ...listed, answer: await withNextPage(listed, view, signal) }, signal, true);
+      }
+    },
+    [wantsMore && click],
+  );
+  const failure = loaded.failure ?? more.failure;
+  const state: SearchState = {
+    ...listed,
+    crowded,
+    running: loaded.running || (wantsMore && more.running),
+    isOutdated: loaded.running && listed.range !== asked,
+    cancelled: failure === CANCELLED,
+    failure: failure === CANCELLED ? undefined : failure,
   };
+
   const refresh: Refresh = async (signal, isWanted, changedSince) => {
     const range = rangeOf(view);
     const list =
-      (await updated(state, view, limit, changedSince, signal)) ?? (await listOf(view, range, limit, signal, () => {}));
+      (await updated(listed, view, limit, changedSince, signal)) ??
+      (await listOf(view, range, limit, signal, () => {}));
     const idsOf = ({ traces = [] }: SearchAnswer) => traces.map(({ traceID }) => traceID).join();
     const applies = !signal.aborted && isWanted();
     if (applies) {
       // A new range repeats the counts above the list. With steady traffic they only follow the clock.
       const isSteady =
         list.settled || (list.answer.nextPage && (list.answer.traces ?? []).filter(isArriving).length > FEW_ARRIVING);
-      setState((old) => ({
-        ...old,
-        ...list,
-        refreshed: range,
-        range: isSteady || idsOf(old.answer) === idsOf(list.answer) ? old.range : range,
-      }));
+      const keepsRange = isSteady || idsOf(listed.answer) === idsOf(list.answer);
+      request.update({ ...listed, ...list, refreshed: range, range: keepsRange ? listed.range : range }, signal);
     }
     return applies;
   };
-  return { state, asked, showMore: () => void showMore(), refresh };
+  return { state, asked, showMore: () => setClick({ asked }), refresh };
 }
 
-type List = Pick<SearchState, 'answer' | 'settled'>;
+/** Only whole pages are added, so that a cancelled one can be asked for again. */
+async function withNextPage(
+  { answer, query = '', range, settled }: Listed,
+  { order }: View,
+  signal: AbortSignal,
+): Promise<SearchAnswer> {
+  const request = { query: withKnown(query, order === 'longest'), range: settled ?? range, limit: PAGE };
+  let page = answer;
+  // A page is empty if earlier ones had all its traces.
+  do {
+    page = await pageOf({ ...request, page: page.nextPage }, signal);
+  } while (page.nextPage && !page.traces?.length);
+  return { ...page, traces: appended(answer, page) };
+}
+
+type List = Pick<Listed, 'answer' | 'settled'>;
 
 /** The first results of a view. `show` gets those of the first page as they are found. */
 async function listOf(

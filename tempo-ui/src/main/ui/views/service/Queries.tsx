@@ -4,7 +4,7 @@ import { serviceCondition } from '../../parts/services';
 import { conditionText } from '../../query/conditions';
 import { inTracesOf } from '../../query/spanFilters';
 import { useAnswer } from '../../state/answer';
-import { estimateReporter } from '../../state/estimates';
+import { reportEstimate } from '../../state/work';
 import { groupsOf, ORDERS } from '../explore/groups';
 import { GroupTable } from '../explore/GroupTable';
 import type { PartProps } from './part';
@@ -32,7 +32,7 @@ function conditionOf(calls: Edge[], isLarge: boolean): string {
   if (!isLarge) {
     return calls.map(({ condition }) => `(${condition})`).join(' || ');
   }
-  const lacksSystem = calls.some(({ to }) => /^database:(unknown|\S+:\d+)$/.test(to));
+  const lacksSystem = calls.some(({ to }) => /^database:\S+$/.test(to));
   const keys = lacksSystem ? [...SYSTEMS, ...STATEMENTS] : SYSTEMS;
   return `kind = client && (${keys.map((key) => `span.${key} != nil`).join(' || ')})`;
 }
@@ -48,12 +48,13 @@ export function Queries({ service, calls, isLarge, range, view }: Props) {
   const { value, failure } = useAnswer(
     async (signal) => {
       if (isLarge) {
-        estimateReporter()();
+        reportEstimate(signal);
       }
       const { groups } = await groupsOf(queries, 'name', range, signal, sample);
       return { range, groups: await groups(signal) };
     },
-    [queries, isSampled, sample?.hasFailures, range, view.tenant],
+    [range],
+    { key: ['queries', queries, isSampled, sample?.hasFailures] },
   );
   const order = ORDERS[view.order ?? ''] ? view.order! : 'count';
   const groups = [...(value?.groups ?? [])].sort((a, b) => ORDERS[order]!(b) - ORDERS[order]!(a));

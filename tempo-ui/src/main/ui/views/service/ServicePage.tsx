@@ -12,7 +12,7 @@ import { Working } from '../../parts/Working';
 import { narrowed, splitExclusion } from '../../query/conditions';
 import { RangeField } from '../../query/RangeField';
 import { stagesOf } from '../../query/stages';
-import { useAnswer, type Answer } from '../../state/answer';
+import { RangeAnswer, useAnswer, type Answer } from '../../state/answer';
 import { useNotes } from '../../state/partial';
 import { change, linkTo, useView, type View } from '../../state/url';
 import { Measures } from '../explore/Measures';
@@ -26,12 +26,13 @@ import { TopErrors } from './TopErrors';
 export function ServicePage() {
   const view = useView();
   const { service = '', since, start, end } = view;
-  const { range, only } = useMeasurable(view, 0);
+  const measurable = useMeasurable(view, 0);
+  const { range, only } = measurable.value ?? {};
   const query = stagesOf(view.q ?? '').spans;
   const spans = narrowed(query, serviceCondition(service));
   const { excluded, rest } = splitExclusion(query);
   const filter = excluded ? `${rest} without ${excluded}`.trim() : query;
-  const notes = useNotes([spans, since, start, end, view.tenant]);
+  const notes = useNotes();
   useEffect(() => {
     document.title = `${visible(service)} – tempo`;
   }, [service]);
@@ -64,7 +65,9 @@ export function ServicePage() {
       <OnlyTheLast length={only} />
       <Warnings texts={notes} />
       {range ? (
-        <Content key={service} service={service} spans={spans} range={range} view={view} />
+        <RangeAnswer.Provider value={measurable}>
+          <Content key={service} service={service} spans={spans} range={range} view={view} />
+        </RangeAnswer.Provider>
       ) : (
         <Loading text="Counting …" />
       )}
@@ -74,10 +77,11 @@ export function ServicePage() {
 
 function Content(props: PartProps) {
   const { service, spans, range, view } = props;
-  const calls = useAnswer((signal) => callsOf(props, signal), [spans, range, view.tenant]);
+  const calls = useAnswer((signal) => callsOf(props, signal), [range], { key: ['calls', spans] });
   const query = stagesOf(view.q ?? '').spans;
   // They are looked for in all traces of the query, so that they have the same figures as on the other pages.
-  const found = useAnswer((signal) => incidentsOf(query, range, signal, { quick: true }), [query, range, view.tenant], {
+  const found = useAnswer((signal) => incidentsOf(query, range, signal, { quick: true }), [range], {
+    key: ['incidents', service, query],
     inBackground: true,
     deferred: true,
   });

@@ -10,10 +10,9 @@ const MOST = 5;
 
 /** The errors that begin in a service, and then those that fail its traces elsewhere. */
 export function TopErrors({ service, spans, range, view }: PartProps) {
-  const { value, failure, running } = useAnswer(
-    (signal) => errorGroupsOf(spans, range, signal),
-    [spans, range, view.tenant],
-  );
+  const { value, failure, running } = useAnswer((signal) => errorGroupsOf(spans, range, signal), [range], {
+    key: ['errors', spans],
+  });
   // A response names a service without its namespace if no other in it shares the name.
   const isOwn = (group: ErrorGroup) => group.service === service || service.endsWith(`/${group.service}`);
   const all = value?.groups ?? [];

@@ -1,11 +1,12 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect } from 'preact/hooks';
 
 import { ApiError, ask, askJson, rootAddress } from '../../api/client';
 import type { ServerSettings } from '../../api/server';
+import { time } from '../../parts/format';
 import { Problem } from '../../parts/Parts';
 import { useAnswer } from '../../state/answer';
+import { useUnreachable } from '../../state/connection';
 import { change, useView } from '../../state/url';
-import { pause } from '../../state/clock';
 import { Alerts, type AlertStatus } from './Alerts';
 import { Arrivals, Disks, type Ingest } from './Arrivals';
 import type { Cluster } from './cluster';
@@ -33,19 +34,21 @@ interface Report {
 const AGAIN_MILLIS = 5000;
 const MODES = { diff: 'What differs from the defaults', '': 'In use', defaults: 'Defaults' };
 
-async function text(path: string): Promise<string> {
-  return (await ask(rootAddress(path))).text();
+async function text(path: string, signal: AbortSignal): Promise<string> {
+  return (await ask(rootAddress(path), { signal })).text();
 }
 
-async function report(): Promise<Report> {
+async function report(signal: AbortSignal): Promise<Report> {
   const [build, unready, services, settings] = await Promise.all([
-    askJson<{ buildVersion?: string }>('api/status/buildinfo'),
-    text('ready').then(
+    askJson<{ buildVersion?: string }>('api/status/buildinfo', {}, signal),
+    text('ready', signal).then(
       () => '',
       (failure: ApiError) => failure.message,
     ),
-    text('status/services').catch(unlessForbidden),
-    ask('settings?stored').then((response) => response.json() as Promise<ServerSettings & Pick<Report, 'stored'>>),
+    text('status/services', signal).catch(unlessForbidden),
+    ask('settings?stored', { signal }).then(
+      (response) => response.json() as Promise<ServerSettings & Pick<Report, 'stored'>>,
+    ),
   ]);
   const { disks, stored, mode } = settings;
   const known = { version: build.buildVersion ?? '', unready, disks, stored, isAlone: mode === undefined };
@@ -53,9 +56,9 @@ async function report(): Promise<Report> {
     return known;
   }
   const [cluster, ingest, alerts] = await Promise.all([
-    askStatus<Cluster>('cluster'),
-    mode === 'microservices' ? undefined : askStatus<Ingest>('ingest').catch((failure: ApiError) => failure),
-    /^\s*incident-alerts\s/m.test(services) ? askStatus<AlertStatus>('alerts') : undefined,
+    askStatus<Cluster>('cluster', signal),
+    mode === 'microservices' ? undefined : askStatus<Ingest>('ingest', signal).catch((failure: ApiError) => failure),
+    /^\s*incident-alerts\s/m.test(services) ? askStatus<AlertStatus>('alerts', signal) : undefined,
   ]);
   return { ...known, cluster, alerts, ingest };
 }
@@ -67,39 +70,27 @@ function unlessForbidden(failure: unknown): undefined {
   throw failure;
 }
 
-async function askStatus<T>(page: string): Promise<T> {
-  return (await ask(rootAddress(`status/${page}`), { headers: { Accept: 'application/json' } })).json();
+async function askStatus<T>(page: string, signal: AbortSignal): Promise<T> {
+  return (await ask(rootAddress(`status/${page}`), { headers: { Accept: 'application/json' }, signal })).json();
 }
 
 /** The server's health and configuration. */
 export function Status() {
-  const [state, setState] = useState<Report>();
-
-  const [failure, setFailure] = useState<unknown>();
+  const { value, failure, running, updatedAt } = useAnswer(report, [], { key: ['status'], every: () => AGAIN_MILLIS });
+  // An earlier visit's verdict is not repeated.
+  const isOutdated = useUnreachable() || failure !== undefined || running;
   useEffect(() => {
     document.title = 'Status – tempo';
-    let ended = false;
-
-    const look = (): Promise<unknown> =>
-      report()
-        .then((found) => !ended && (setState(found), setFailure(undefined)))
-        .catch((reason: unknown) => !ended && setFailure(reason))
-        .finally(() => void pause(AGAIN_MILLIS).then(() => ended || void look()));
-    void look();
-    return () => {
-      ended = true;
-    };
   }, []);
-
   return (
     <>
       {failure !== undefined && <Problem failure={failure} />}
-      {state && <Sections report={state} isOutdated={failure !== undefined} />}
+      {value && <Sections report={value} outdatedSince={isOutdated ? updatedAt : undefined} />}
     </>
   );
 }
 
-function Sections({ report, isOutdated }: { report: Report; isOutdated: boolean }) {
+function Sections({ report, outdatedSince }: { report: Report; outdatedSince?: number }) {
   const { cluster, isAlone, alerts, stored, disks, ingest } = report;
   const isWide = cluster !== undefined && !isAlone;
   const facts = (
@@ -112,7 +103,14 @@ function Sections({ report, isOutdated }: { report: Report; isOutdated: boolean 
   return (
     <>
       <section class={isWide ? 'state of-cluster' : 'state'}>
-        {isOutdated ? <h1 class="is-unknown">Unknown</h1> : <Verdict {...report} />}
+        {outdatedSince ? (
+          <>
+            <h1 class="is-unknown">Unknown</h1>
+            <p>{`The figures are as of ${time(outdatedSince)}.`}</p>
+          </>
+        ) : (
+          <Verdict {...report} />
+        )}
         {!isWide && <p>{`Version ${report.version}`}</p>}
         {!isWide && facts}
         {!cluster && (
@@ -144,7 +142,10 @@ function Sections({ report, isOutdated }: { report: Report; isOutdated: boolean 
 function Configuration() {
   const chosen = useView().config;
   const mode = chosen ?? 'diff';
-  const { value, failure } = useAnswer(() => text(`status/config${mode === 'all' ? '' : `?mode=${mode}`}`), [mode]);
+  const { value, failure } = useAnswer(
+    (signal) => text(`status/config${mode === 'all' ? '' : `?mode=${mode}`}`, signal),
+    [mode],
+  );
   const config = value?.replace(/^GET .*\n---\n/, '').trim();
   return (
     <details class="config" open={chosen !== undefined || undefined}>

@@ -31,7 +31,7 @@ import { TraceHeading } from './TraceHeading';
 import { Waterfall } from './Waterfall';
 
 export function TraceView() {
-  const { id, tenant, file, clocks } = useView();
+  const { id, file, clocks } = useView();
   const opened = file === undefined ? undefined : openedFile(file);
   const { value: first, failure } = useAnswer(
     async (signal) => {
@@ -46,7 +46,7 @@ export function TraceView() {
       }
       return OpenTrace.ofFile(opened, id, signal);
     },
-    [id, tenant, opened],
+    [id, opened],
   );
   const sent = useCompleted(first);
   // The rows do not wait for the outcomes and statements.

@@ -82,7 +82,10 @@ final class Session {
                 .add(HttpHeaderNames.CACHE_CONTROL, "no-store");
     }
 
-    /** {@code {name, tenants}}, or an empty object if the server asks for no tokens. */
+    /**
+     * The token's {@code name} and {@code tenants} if the server asks for one, and with
+     * multitenancy the {@code tenant} of the request if it has one.
+     */
     private static HttpResponse describe(
             ServiceRequestContext ctx, ResponseHeadersBuilder headers) {
         ObjectNode json = JsonNodeFactory.instance.objectNode();
@@ -91,6 +94,7 @@ final class Session {
             ArrayNode tenants = json.put("name", identity.get().name()).putArray("tenants");
             identity.get().tenants().stream().sorted().forEach(id -> tenants.add(id.value()));
         }
+        Requester.of(ctx).tenantNames().ifPresent(names -> json.put("tenant", names));
         return HttpResponse.of(headers.build(), HttpData.ofUtf8(json.toString()));
     }
 }

@@ -8,6 +8,7 @@ import org.openqa.selenium.Dimension;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.WebElement;
+import org.openqa.selenium.WindowType;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.chrome.ChromeDriverService;
 import org.openqa.selenium.chrome.ChromeOptions;
@@ -64,11 +65,12 @@ final class Browser implements AutoCloseable {
               && read(element).replace(/[^\\S\\n]+/g, ' ').includes(text)) ?? null;
             """;
 
-    /** Counts the requests of a page; runs before its own scripts. */
+    /** Counts the requests of a page, other than its probes; runs before its own scripts. */
     private static final String COUNT_REQUESTS =
             """
             window.requests = { started: 0, ended: 0, texts: [] };
             window.fetch = (fetch => (...request) => {
+              if (request[1]?.method === 'HEAD') return fetch(...request);
               requests.started++;
               const body = request[1]?.body;
               requests.texts.push(request[0] + (ArrayBuffer.isView(body) ? new TextDecoder().decode(body) : ''));
@@ -157,6 +159,42 @@ final class Browser implements AutoCloseable {
     Visit visit(String address) {
         open(address);
         return () -> open("about:blank");
+    }
+
+    /** Opens another tab, and returns to this one. */
+    Tab openTab(String address) {
+        String first = driver.getWindowHandle();
+        String handle = driver.switchTo().newWindow(WindowType.TAB).getWindowHandle();
+        runFirst(COUNT_REQUESTS);
+        open(address);
+        driver.switchTo().window(first);
+        return new Tab(first, handle);
+    }
+
+    /** A further tab, with the cookies and the storage of the first. */
+    final class Tab implements AutoCloseable {
+        private final String first;
+        private final String handle;
+
+        private Tab(String first, String handle) {
+            this.first = first;
+            this.handle = handle;
+        }
+
+        /** Takes steps in this tab, and returns to the first. */
+        void visit(Runnable steps) {
+            driver.switchTo().window(handle);
+            try {
+                steps.run();
+            } finally {
+                driver.switchTo().window(first);
+            }
+        }
+
+        @Override
+        public void close() {
+            visit(driver::close);
+        }
     }
 
     String address() {
@@ -443,6 +481,8 @@ final class Browser implements AutoCloseable {
         assertThat(driver.manage().logs().get(LogType.BROWSER).getAll())
                 .filteredOn(entry -> entry.getLevel().intValue() >= Level.WARNING.intValue())
                 .filteredOn(entry -> !entry.getMessage().contains("start=1&end=2 - Failed to load"))
+                // A page that is still open probes the server of an earlier test.
+                .filteredOn(entry -> !entry.getMessage().contains("/ui/ - Failed to load"))
                 .filteredOn(entry -> Stream.of(expected).noneMatch(entry.getMessage()::contains))
                 .isEmpty();
         for (LogEntry entry : driver.manage().logs().get(LogType.PERFORMANCE)) {

@@ -32,6 +32,7 @@ class PartsOfPagesTest {
             const [plain, later] = [window.fetch, window.setTimeout];
             Date.now = () => now;
             window.setTimeout = (task, millis) => (millis >= 3000 ? 0 : later(task, millis));
+            window.setInterval = () => 0;
             let gate = new Promise((resolve, reject) => {
               window.release = resolve;
               window.fail = () => { reject(new Error('lost')); gate = undefined; };

@@ -12,6 +12,7 @@ import io.tempo.core.model.TenantId;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * The caller and the tenants of a request that the {@link Gate} has admitted. This is the only
@@ -143,6 +144,16 @@ public final class Requester {
                     TenantId.MISSING);
         }
         return parse(named.getFirst());
+    }
+
+    /** The {@link #tenants} as in the header; empty without multitenancy or a valid tenant. */
+    public Optional<String> tenantNames() {
+        try {
+            String names = tenants().stream().map(TenantId::value).collect(Collectors.joining("|"));
+            return multitenancy ? Optional.of(names) : Optional.empty();
+        } catch (RequestException none) {
+            return Optional.empty();
+        }
     }
 
     /**
