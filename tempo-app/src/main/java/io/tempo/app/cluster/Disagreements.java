@@ -16,10 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/**
- * Finds instances whose {@link SharedSettings} differ, as a pure function. Settings change only
- * with a restart, so a value has been in use for the longest uptime among its instances.
- */
+/** Finds instances whose {@link SharedSettings} differ, as a pure function. */
 final class Disagreements {
 
     /**
@@ -29,16 +26,20 @@ final class Disagreements {
      */
     private record Rule(Subject subject, long seconds, String effect) {}
 
+    private static final String OTHER_TOPIC =
+            "Acknowledged spans can be missing from results and from blocks.";
     private static final String OTHER_BLOCKS =
             "They use different blocks, so results lack stored spans, or compaction fails.";
     private static final String OTHER_SECTIONS = "Counts over recent data can be too high.";
 
     private static final List<Rule> RULES =
             List.of(
+                    new Rule(Subject.TOPIC, 60, OTHER_TOPIC),
+                    // Distributors notice a recreated topic up to a minute late.
                     new Rule(
-                            Subject.TOPIC,
-                            60,
-                            "Acknowledged spans can be missing from results and from blocks."),
+                            Subject.TOPIC_ID,
+                            80,
+                            OTHER_TOPIC + " Two Kafka clusters have a topic of this name."),
                     new Rule(Subject.BUCKET, 60, OTHER_BLOCKS),
                     new Rule(Subject.PREFIX, 60, OTHER_BLOCKS),
                     new Rule(Subject.CYCLE, 600, OTHER_SECTIONS),
@@ -51,11 +52,21 @@ final class Disagreements {
 
     /** The instances with one value. */
     private record Group(Setting setting, List<Instance> instances) {
+        /** For how long the value has been in use. */
         long seconds() {
-            return instances.stream()
-                    .mapToLong(one -> one.report().getUptimeSeconds())
-                    .max()
-                    .orElseThrow();
+            long longest = 0;
+            for (Instance one : instances) {
+                for (Setting own : one.report().getSettingsList()) {
+                    if (own.getSubject() == setting.getSubject()) {
+                        longest =
+                                Math.max(
+                                        longest,
+                                        one.report().getUptimeSeconds()
+                                                - own.getChangedAtUptimeSeconds());
+                    }
+                }
+            }
+            return longest;
         }
 
         /** Leaves out the key if it is the one that was named before. */
@@ -72,8 +83,7 @@ final class Disagreements {
         List<Problem> problems = new ArrayList<>();
         for (Rule rule : RULES) {
             List<Group> groups = groups(view, rule);
-            if (groups.size() > 1
-                    && !(rule.subject == Subject.POLL && isShortestOnFrontends(groups))) {
+            if (groups.size() > 1 && !isExcused(view, rule, groups)) {
                 Group odd = groups.getLast();
                 problems.add(
                         new Problem(
@@ -110,6 +120,15 @@ final class Disagreements {
                                 .thenComparingLong(Group::seconds)
                                 .reversed())
                 .toList();
+    }
+
+    private static boolean isExcused(ClusterView view, Rule rule, List<Group> groups) {
+        return switch (rule.subject) {
+            case POLL -> isShortestOnFrontends(groups);
+            // Different names are one problem.
+            case TOPIC_ID -> groups(view, RULES.getFirst()).size() > 1;
+            default -> false;
+        };
     }
 
     private static boolean isShortestOnFrontends(List<Group> groups) {

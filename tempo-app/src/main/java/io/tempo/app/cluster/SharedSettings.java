@@ -12,9 +12,14 @@ import io.tempo.core.model.GoDuration;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
-/** The settings that a process reports for {@link Disagreements}: only those that it uses. */
+/**
+ * The settings that a process reports for {@link Disagreements}: only those that it uses.
+ * Thread-safe.
+ */
 public final class SharedSettings {
 
     private static final Set<Target> WITHOUT_BUCKET =
@@ -22,10 +27,32 @@ public final class SharedSettings {
     private static final Set<Target> WITH_SECTIONS =
             Set.of(Target.LIVE_STORE, Target.BLOCK_BUILDER);
 
-    private SharedSettings() {}
+    private final List<Setting> configured;
+    private Setting topicId = Setting.getDefaultInstance();
 
-    /** Has no secrets and no endpoints, which may differ by zone or by proxy. */
-    public static List<Setting> of(Config config) {
+    public SharedSettings(Config config) {
+        configured = of(config);
+    }
+
+    /**
+     * Has no secrets and no endpoints, which may differ by zone or by proxy.
+     *
+     * @param id of the topic, which tells apart two Kafka clusters; empty if it is not known now
+     */
+    public synchronized List<Setting> current(Optional<String> id, long uptimeSeconds) {
+        if (id.isEmpty()) {
+            return configured;
+        }
+        if (!id.get().equals(topicId.getValue())) {
+            topicId =
+                    setting(Subject.TOPIC_ID, "The ID of ingest.kafka.topic", id.get()).toBuilder()
+                            .setChangedAtUptimeSeconds(uptimeSeconds)
+                            .build();
+        }
+        return Stream.concat(configured.stream(), Stream.of(topicId)).toList();
+    }
+
+    private static List<Setting> of(Config config) {
         Target target = config.target();
         if (target == Target.ALL) {
             // Replicas find each other through their bucket, so it cannot differ.

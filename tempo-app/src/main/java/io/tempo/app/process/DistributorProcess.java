@@ -32,7 +32,7 @@ final class DistributorProcess implements Composition {
                         shell.metrics());
         shell.memory().pool().count("kafka_buffer", sink::bufferedBytes);
         shell.intake("span-log", sink, () -> Optional.ofNullable(sink.unreadyReason()));
-        shell.status().checkTopic(sink::topicProblem);
+        shell.status().checkTopic(sink);
         shell.page(shell.partitionPages().written(sink));
         intake = new Intake(shell);
         shell.listen();

@@ -22,11 +22,11 @@ import io.tempo.app.cluster.SharedSettings;
 import io.tempo.app.cluster.UnreportedInstances;
 import io.tempo.app.clusterpb.InstanceReport;
 import io.tempo.app.clusterpb.ReportsGrpc;
-import io.tempo.app.clusterpb.Setting;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.QuerierConfig;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.schema.HostName;
+import io.tempo.core.ingest.kafka.KafkaSpanSink;
 import io.tempo.core.ingest.kafka.LiveStoreStatus;
 import io.tempo.core.peers.MembershipSnapshot;
 import io.tempo.core.peers.remote.PeerClient;
@@ -74,10 +74,11 @@ final class StatusPart {
     private final ReceivedReports received;
     private final ProblemHistory history;
     private final RefusalHistory refusals;
-    private final List<Setting> settings;
+    private final SharedSettings settings;
     private final PeriodicTask task;
     private volatile Supplier<ServiceTotals> services = () -> ServiceTotals.NONE;
     private Optional<KafkaLiveStore> liveStore = Optional.empty();
+    private Supplier<Optional<String>> topicId = Optional::empty;
     private Runnable topicCheck = () -> {};
     private String name;
     private UnreportedInstances unreported = _ -> List.of();
@@ -104,7 +105,7 @@ final class StatusPart {
                                 config.blockBuilder().consumeCycleDuration()));
         history = new ProblemHistory(shell.clock());
         refusals = new RefusalHistory(shell.clock());
-        settings = SharedSettings.of(config);
+        settings = new SharedSettings(config);
         received = new ReceivedReports(config.target());
         task =
                 new PeriodicTask(
@@ -131,13 +132,15 @@ final class StatusPart {
     /** Takes the lag from the store itself, since its gauge is updated late while Kafka hangs. */
     void measureLag(KafkaLiveStore store) {
         liveStore = Optional.of(store);
+        topicId = store::topicId;
         readiness.startsWhile(store::isCatchingUp);
     }
 
-    /** Reports a setting of the topic that loses spans, as failing work. */
-    void checkTopic(Supplier<Optional<String>> problem) {
+    /** Reports the ID of a distributor's topic, and a setting that loses spans as failing work. */
+    void checkTopic(KafkaSpanSink sink) {
+        topicId = sink::topicId;
         Outcomes outcomes = Outcomes.addTask("span-log", shell.metrics());
-        topicCheck = () -> outcomes.ended(problem.get());
+        topicCheck = () -> outcomes.ended(sink.topicProblem());
     }
 
     /** Accepts the reports of other processes. */
@@ -248,7 +251,7 @@ final class StatusPart {
                 .max(Duration::compareTo)
                 .ifPresent(lag -> report.setLagSeconds(lag.toMillis() / 1e3));
         return report.setInstance(name)
-                .addAllSettings(settings)
+                .addAllSettings(settings.current(topicId.get(), seconds()))
                 .setHttpPort(shell.httpPort())
                 .setZone(zone(config))
                 .setVersion(BuildInfo.current().version());

@@ -8,7 +8,6 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.app.clusterpb.InstanceReport;
-import io.tempo.app.clusterpb.Setting;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.model.TenantId;
@@ -59,7 +58,8 @@ class ClusterRulesTest {
         final String name;
         final SelfCheck check;
         final Target target;
-        List<Setting> settings = List.of();
+        Optional<SharedSettings> settings = Optional.empty();
+        String topicId;
         String unready;
         ServiceTotals services = ServiceTotals.NONE;
         long cpuNanos;
@@ -89,9 +89,10 @@ class ClusterRulesTest {
 
         void configure(String yaml) {
             settings =
-                    SharedSettings.of(
-                            ConfigLoader.fromYaml(
-                                    "{target: %s, %s}".formatted(target.text(), yaml)));
+                    Optional.of(
+                            new SharedSettings(
+                                    ConfigLoader.fromYaml(
+                                            "{target: %s, %s}".formatted(target.text(), yaml))));
         }
 
         void add(String metric, double value) {
@@ -107,7 +108,13 @@ class ClusterRulesTest {
             InstanceReport report =
                     check.report(Duration.ofSeconds(now - began))
                             .setInstance(name)
-                            .addAllSettings(settings)
+                            .addAllSettings(
+                                    settings.map(
+                                                    own ->
+                                                            own.current(
+                                                                    Optional.ofNullable(topicId),
+                                                                    now - began))
+                                            .orElse(List.of()))
                             .build();
             assertThat(report.getSerializedSize()).isLessThan(ReportService.MAX_REPORT_BYTES);
             received.add(report, now);
@@ -701,6 +708,28 @@ class ClusterRulesTest {
     void endpointsSpellingsAndUnusedSettingsMayDiffer(String name, String from, String to) {
         restartWith(name, from, to);
         staysHealthy(700);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"spans, The ID of ingest.kafka.topic", "other, ingest.kafka.topic"})
+    void aTopicInAnotherKafkaClusterIsOneProblem(String name, String key) {
+        restartWith("distributor", "topic: spans", "topic: " + name);
+        nodes.get("live-store").topicId = "first";
+        nodes.get("distributor").topicId = "second";
+        pass(90);
+        assertThat(problems("cause")).singleElement().asString().startsWith(key + " is ");
+    }
+
+    @Test
+    void aRecreatedTopicThatADistributorNoticesLateIsNoDisagreement() {
+        nodes.values().forEach(node -> node.configure(SHARED));
+        nodes.get("live-store").topicId = "first";
+        nodes.get("distributor").topicId = "first";
+        staysHealthy(600);
+        nodes.get("live-store").topicId = "second";
+        staysHealthy(70);
+        nodes.get("distributor").topicId = "second";
+        staysHealthy(600);
     }
 
     @Test

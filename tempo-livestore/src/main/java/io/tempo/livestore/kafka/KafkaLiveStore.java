@@ -236,6 +236,11 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
     public boolean isCatchingUp() {
         return thread.problem().or(watch::forbidden).isEmpty() && catchUp.missing().isPresent();
     }
+    /** The ID of the topic that it reads, if the brokers have told it. Does not block. */
+    public Optional<String> topicId() {
+        return SpanLogTopic.text(admin.topic());
+    }
+
     /** What it reads and holds. */
     public LiveStoreStatus status() {
         long now = clock.millis();

@@ -145,6 +145,10 @@ final class KafkaConnection implements AutoCloseable {
         return check.problem();
     }
 
+    Optional<String> topicId() {
+        return SpanLogTopic.text(check.topicId());
+    }
+
     /** Tells that a record was acknowledged. */
     void delivered(Link by) {
         heardNanos = System.nanoTime();

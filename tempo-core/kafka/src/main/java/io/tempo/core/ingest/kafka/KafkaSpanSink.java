@@ -100,6 +100,11 @@ public final class KafkaSpanSink implements SpanSink, AutoCloseable {
         return connection.topicProblem();
     }
 
+    /** The ID of the topic, if the brokers tell it; checked each minute. Does not block. */
+    public Optional<String> topicId() {
+        return connection.topicId();
+    }
+
     /** Bytes of records that wait for the brokers. */
     public long bufferedBytes() {
         return bufferedBytes.get();

@@ -15,6 +15,7 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -56,6 +57,11 @@ public record SpanLogTopic(Uuid id, int partitions, int replicas) {
      */
     public static boolean differ(Uuid a, Uuid b) {
         return isKnown(a) && isKnown(b) && !a.equals(b);
+    }
+
+    /** An ID as text; empty if it is unknown. */
+    public static Optional<String> text(Uuid id) {
+        return isKnown(id) ? Optional.of(id.toString()) : Optional.empty();
     }
 
     static boolean isKnown(Uuid id) {

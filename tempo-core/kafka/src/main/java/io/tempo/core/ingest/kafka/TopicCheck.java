@@ -6,6 +6,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 import org.slf4j.Logger;
@@ -29,6 +30,7 @@ final class TopicCheck {
 
     private final IngestConfig.Kafka kafka;
     private final LongSupplier nanoTime;
+    private volatile Uuid topicId;
     private long dueNanos;
     private boolean hasCountedBrokers;
     private boolean hasLoggedFailure;
@@ -45,6 +47,11 @@ final class TopicCheck {
         return problem;
     }
 
+    /** The topic's ID at the last check; null if that has failed. */
+    Uuid topicId() {
+        return topicId;
+    }
+
     /** Begins a check, unless the last one began within {@link #INTERVAL}. */
     void runIfDue(Admin admin, SpanLogTopic topic) {
         if (!takeTurn()) {
@@ -57,6 +64,13 @@ final class TopicCheck {
                             .values()
                             .get(resource)
                             .whenComplete(this::checkCleanup);
+            // A busy producer does not describe the topic again when it is recreated.
+            var _ =
+                    admin.describeTopics(List.of(kafka.topic()))
+                            .topicNameValues()
+                            .get(kafka.topic())
+                            .whenComplete(
+                                    (found, _) -> topicId = found == null ? null : found.topicId());
             if (topic.replicas() == 1 && isFirstCount()) {
                 var _ =
                         admin.describeCluster()

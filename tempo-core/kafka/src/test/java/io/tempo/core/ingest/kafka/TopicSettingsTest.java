@@ -8,6 +8,7 @@ import io.tempo.core.testing.kafka.SimulatedKafka;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
@@ -125,6 +126,9 @@ final class TopicSettingsTest extends SpanSinkKit<SimulatedKafka> {
         check.runIfDue(admin, topic);
 
         until(() -> check.problem().isEmpty());
+        Uuid recreated = SpanLogTopic.find(admin, kafka).id();
+        assertThat(recreated).isNotEqualTo(topic.id());
+        until(() -> recreated.equals(check.topicId()));
     }
 
     @Test
