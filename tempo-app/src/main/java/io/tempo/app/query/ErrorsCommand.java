@@ -115,7 +115,7 @@ final class ErrorsCommand extends SelectionCommand {
         }
         out.println(Cells.clean(answer.path("text").asText()));
         out.println(
-                "newest: trace " + Cells.clean(answer.at("/group/examples/0/traceID").asText()));
+                "example: trace " + Cells.clean(answer.at("/group/examples/0/traceID").asText()));
         if (answer.path("stackTraces").size() > 1) {
             for (JsonNode one : answer.path("stackTraces")) {
                 out.printf(

@@ -53,7 +53,10 @@ public final class ErrorTally {
     public enum Field {
         /** The error message as it was sent. */
         MESSAGE,
-        /** The service and the root operation of the request that had the error. */
+        /**
+         * The service and the root operation of the request that had the error, followed by ""
+         * unless the error failed it.
+         */
         ROOT,
         /**
          * The service and the operation of the span with the error, its peer, and the callee that
@@ -131,7 +134,13 @@ public final class ErrorTally {
         SpanDimensions root = name != null ? name : trace.top();
         TraceCause own = error.type().fields();
         values.get(Field.MESSAGE).add(List.of(error.message()), weight);
-        values.get(Field.ROOT).add(List.of(root.service(), root.operation()), weight);
+        boolean failed = effectOf(error, trace.outcome()) == Outcome.FAILED;
+        values.get(Field.ROOT)
+                .add(
+                        failed
+                                ? List.of(root.service(), root.operation())
+                                : List.of(root.service(), root.operation(), ""),
+                        weight);
         values.get(Field.SPAN)
                 .add(
                         List.of(
@@ -147,7 +156,7 @@ public final class ErrorTally {
                         error.startMillis(),
                         error.message(),
                         ListMatchingTraces.hashOf(root.service(), root.operation()),
-                        effectOf(error, trace.outcome()) == Outcome.FAILED));
+                        failed));
     }
 
     /**

@@ -53,8 +53,9 @@ public record ChangeReport(
      * @param baselineExample a span from the baseline; null if there is none
      * @param shared the attribute values that distinguish the slow or failed calls from the
      *     operation's other calls; only for the top three findings
-     * @param usual whether the operation was just as slow or failed just as often earlier, so that
-     *     the difference comes only from what the filter selects
+     * @param usual whether the operation was just as slow, or had each of its errors just as often,
+     *     earlier, so that the difference comes only from what the filter selects. False between
+     *     versions
      */
     public record Finding(
             String service,

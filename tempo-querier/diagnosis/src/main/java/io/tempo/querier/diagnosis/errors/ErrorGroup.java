@@ -280,15 +280,25 @@ final class ErrorGroup {
                 filter.spans(filter()).query(),
                 roots().stream()
                         .limit(maxRoots)
-                        .map(
-                                root ->
-                                        new ErrorReport.Root(
-                                                services.apply(root.getKey().service()),
-                                                root.getKey().name(),
-                                                rounded(root.getValue())))
+                        .map(root -> describe(root.getKey(), root.getValue(), services))
                         .toList(),
                 Math.max(0, roots().size() - maxRoots),
+                tally.values(ErrorTally.Field.ROOT).mostFirst().stream()
+                        .filter(root -> root.getKey().size() == 2)
+                        .limit(maxRoots)
+                        .map(
+                                root ->
+                                        describe(
+                                                operationOf(root.getKey()),
+                                                root.getValue(),
+                                                services))
+                        .toList(),
                 tally.examples().stream().limit(MAX_EXAMPLES).map(ErrorGroup::example).toList());
+    }
+
+    private ErrorReport.Root describe(
+            Operation root, double requests, UnaryOperator<String> services) {
+        return new ErrorReport.Root(services.apply(root.service()), root.name(), rounded(requests));
     }
 
     /** Returns this group, which must have one member, as route series know its error. */

@@ -1,5 +1,7 @@
 package io.tempo.querier.diagnosis.errors;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
+
 import io.tempo.querier.diagnosis.SampleSize;
 
 import java.util.List;
@@ -57,7 +59,8 @@ public record ErrorReport(
      * @param query TraceQL that finds the spans with the error
      * @param omittedRoots how many root operations {@code roots} leaves out; a lower bound if
      *     {@code examinedTraces} is less than {@code requests}
-     * @param examples the newest occurrences
+     * @param failedRoots as {@code roots}, of only the requests that the error failed
+     * @param examples the newest occurrences, those that failed their request first
      */
     public record Group(
             String id,
@@ -86,6 +89,7 @@ public record ErrorReport(
             String query,
             List<Root> roots,
             int omittedRoots,
+            @JsonIgnore List<Root> failedRoots,
             List<Example> examples) {}
 
     /** An error message as it was sent, and the number of requests that have it. */

@@ -120,7 +120,12 @@ final class ErrorDescriber {
         return new Findings.Requests(
                 failed > 0 ? failed : countOf(own, cause),
                 own.stream().anyMatch(ErrorReport.Group::estimated) || assignment().isUncertain(),
-                Findings.mostFirst(own.stream().flatMap(group -> group.roots().stream())),
+                Findings.mostFirst(
+                        own.stream()
+                                .flatMap(
+                                        one ->
+                                                (failed > 0 ? one.failedRoots() : one.roots())
+                                                        .stream())),
                 shown.stream().mapToLong(ErrorReport.Group::firstUnixMs).min().orElseThrow(),
                 shown.stream().mapToLong(ErrorReport.Group::lastUnixMs).max().orElseThrow());
     }
@@ -128,8 +133,8 @@ final class ErrorDescriber {
     private Findings.Spans spansOf(
             ErrorReport.Group group, ErrorAnomaly cause, boolean withAttributes)
             throws InterruptedException {
-        ErrorReport.Example newest = group.examples().getFirst();
-        ChangeReport.Example example = new ChangeReport.Example(newest.traceID(), newest.spanID());
+        ErrorReport.Example first = group.examples().getFirst();
+        ChangeReport.Example example = new ChangeReport.Example(first.traceID(), first.spanID());
         return new Findings.Spans(
                 group.operation(),
                 group.query(),

@@ -109,8 +109,8 @@ public record IncidentReport(
      *     share of requests with the error, the time that a request spends in the slow place, the
      *     calls of a request, or the requests a minute
      * @param inside the same number during the incident
-     * @param requests the requests that had the error or were slow; if traffic stopped, the
-     *     requests that still arrived
+     * @param requests the requests that failed, or else had the error or were slow; if traffic
+     *     stopped, the requests that still arrived
      * @param estimated whether {@code requests} is an estimate
      * @param routes the root operations of these requests, the most frequent first
      */

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.tempo.core.testing.FullSuite;
 import io.tempo.querier.diagnosis.SpanSource.Call;
+import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.incident.FailingTraffic.Planted;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
 
@@ -413,6 +414,20 @@ class FailedRequestsProperties {
                         locked.failed() + " requests failed in serve",
                         "its requests count in another incident of this time");
         assertThat(traffic.critical()).hasSize(3);
+    }
+
+    @Example
+    void aRouteThatHandlesTheErrorIsNotSaidToFail() throws Exception {
+        Call attempt = client("web", 1, server("cart", 5).failing("busy")).failing("500");
+        Planted failed = new Planted(720, 1020, 0.2, _ -> request("busy"));
+        Planted handled =
+                new Planted(720, 1020, 0.4, _ -> server("web", 5, attempt).named("browse").ok());
+        assertThat(traffic.add(1200, 2, failed, handled).incidents(""))
+                .extracting(one -> one.description().harm(), one -> one.impact().routes())
+                .containsExactly(
+                        tuple(
+                                failed.failed() + " requests failed in serve",
+                                List.of(new ErrorReport.Root("web", "serve", failed.failed()))));
     }
 
     @Example
