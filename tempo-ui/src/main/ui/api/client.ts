@@ -1,4 +1,5 @@
 import { reportGaps } from '../state/missing';
+import { noteRefusals } from '../state/refused';
 import { noteServerTime } from '../state/serverClock';
 import { askForSignIn } from '../state/signIn';
 import { currentView } from '../state/url';
@@ -106,6 +107,7 @@ export async function ask(address: string, options: RequestInit = {}): Promise<R
   if (response.ok) {
     noteServerTime(response.headers.get('date'));
     reportGaps(response.headers, options.signal);
+    noteRefusals(response.headers);
     return response;
   }
   const error = await errorOf(response);

@@ -4,13 +4,16 @@ import { focusContent } from '../../parts/focus';
 import { later } from '../../parts/later';
 import { Loading } from '../../parts/Parts';
 import { chosenIn } from '../../state/chosen';
+import { refusedUntil } from '../../state/refused';
 import { currentSettings, prefer, useSettings, type Settings } from '../../state/settings';
+import { useStore } from '../../state/store';
 import { addressOf, useView, type View } from '../../state/url';
 import { Search } from '../search/Search';
 import { Account } from './Account';
 import { HeaderMenu } from './HeaderMenu';
 import { ConnectionBanner, OutageBanner } from './OutageBanner';
 import { useTraceQl } from './plainQuery';
+import { RefusalNote } from './RefusalNote';
 import { TenantForm } from './TenantForm';
 
 const TraceView = later(
@@ -38,6 +41,7 @@ const THEMES: Record<Settings['theme'], [Settings['theme'], string]> = {
 export function Page() {
   const view = useView();
   const settings = useSettings();
+  const refused = useStore(refusedUntil);
   const help = useRef<HTMLDialogElement>(null);
   const [wasHelpOpened, setHelpOpened] = useState(false);
   const openHelp = () => {
@@ -118,6 +122,7 @@ export function Page() {
       </header>
       <ConnectionBanner />
       {page !== 'status' && <OutageBanner />}
+      {refused && <RefusalNote until={refused} anyTime={page === 'status'} />}
       <main class={page === 'incidents' || page === 'service' ? `${page}-view` : page} tabIndex={-1}>
         {/* A hidden heading for the views that have no visible one. */}
         {LINKS.map(([name, text]) => name === tab && <h1 class="unseen">{text}</h1>)}

@@ -14,7 +14,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The last period in which each tenant's spans were refused, for that tenant's own users. Only in
@@ -64,14 +67,10 @@ public final class RefusalHistory {
     public ObjectNode of(List<TenantId> tenants) {
         ObjectNode json = JsonNodeFactory.instance.objectNode();
         ArrayNode rows = json.putArray("refusals");
-        for (TenantId tenant : tenants) {
-            Period period = periods.getIfPresent(tenant.value());
-            if (period == null || clock.instant().isAfter(period.until.plus(KEPT))) {
-                continue;
-            }
+        for (Period period : periods(tenants).toList()) {
             ObjectNode row =
                     rows.addObject()
-                            .put("tenant", tenant.value())
+                            .put("tenant", period.refusal.getTenant())
                             .put("since", period.since.toString())
                             .put("until", period.until.toString())
                             .put("reason", period.refusal.getReason());
@@ -81,5 +80,19 @@ public final class RefusalHistory {
             }
         }
         return json;
+    }
+
+    /** When spans of one of these tenants were last refused; empty if {@link #of} has none. */
+    public Optional<Instant> last(List<TenantId> tenants) {
+        return periods(tenants).map(Period::until).max(Comparator.naturalOrder());
+    }
+
+    private Stream<Period> periods(List<TenantId> tenants) {
+        return tenants.stream()
+                .map(tenant -> periods.getIfPresent(tenant.value()))
+                .filter(
+                        period ->
+                                period != null
+                                        && !clock.instant().isAfter(period.until.plus(KEPT)));
     }
 }

@@ -5,6 +5,7 @@ import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.sun.management.OperatingSystemMXBean;
@@ -175,10 +176,25 @@ final class StatusPart {
                                                 HttpStatus.OK, MediaType.JSON, page(size) + "\n"),
                                 ctx.blockingTaskExecutor());
         shell.operatorRoute("/status/cluster", page);
+        String api = shell.config().httpApiPrefix() + "/api/";
+        shell.http().route().get(api + "status/refusals").build(Access.READ.apply(this::refusals));
         shell.http()
-                .route()
-                .get(shell.config().httpApiPrefix() + "/api/status/refusals")
-                .build(Access.READ.apply(this::refusals));
+                .decoratorUnder(
+                        api,
+                        (next, ctx, request) ->
+                                next.serve(ctx, request)
+                                        .mapHeaders(headers -> withRefusal(ctx, headers)));
+    }
+
+    /** Tells the web UI when to ask for refusals, so that pages need no request otherwise. */
+    private ResponseHeaders withRefusal(ServiceRequestContext ctx, ResponseHeaders headers) {
+        return refusals.last(Requester.admittedTenants(ctx))
+                .map(
+                        last ->
+                                headers.toBuilder()
+                                        .set("x-tempo-refused-until", last.toString())
+                                        .build())
+                .orElse(headers);
     }
 
     private HttpResponse refusals(ServiceRequestContext ctx, HttpRequest request) {

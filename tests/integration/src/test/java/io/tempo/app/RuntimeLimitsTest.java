@@ -185,6 +185,13 @@ final class RuntimeLimitsTest {
                         assertThat(call("GET", refusals, "", "X-Scope-OrgID", "small").body())
                                 .contains("\"service\":\"cart\"", "limit of 10 bytes per second")
                                 .doesNotContain("again"));
+        String header = "x-tempo-refused-until";
+        assertThat(
+                        call("GET", "/api/search", "", "X-Scope-OrgID", "small")
+                                .headers()
+                                .firstValue(header))
+                .isPresent();
+        assertThat(call("GET", "/api/search", "").headers().firstValue(header)).isEmpty();
         assertThat(get(refusals).strip()).isEqualTo("{'refusals':[]}");
         assertThat(status("GET", refusals, "", "X-Scope-OrgID", "")).isEqualTo(401);
     }

@@ -56,6 +56,16 @@ public final class Requester {
                 ctx.attr(KEY), "the route does not declare its required Access");
     }
 
+    /** The tenants of a request; none if it was refused, or names no valid ones. */
+    public static List<TenantId> admittedTenants(ServiceRequestContext ctx) {
+        Requester requester = ctx.attr(KEY);
+        try {
+            return requester == null ? List.of() : requester.tenants();
+        } catch (RequestException e) {
+            return List.of();
+        }
+    }
+
     void attachTo(ServiceRequestContext ctx) {
         ctx.setAttr(KEY, this);
     }
