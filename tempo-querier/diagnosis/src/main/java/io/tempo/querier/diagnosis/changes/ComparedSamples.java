@@ -15,8 +15,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -32,10 +30,6 @@ record ComparedSamples(
         ComparedErrors errors) {
     /** What must be counted for both the current traces and the baseline. */
     static final List<Kind> KINDS = List.of(Kind.TRACE, Kind.REQUEST, Kind.ERROR);
-
-    /** Matches a condition on the version in a query's canonical text. */
-    private static final Pattern VERSION =
-            Pattern.compile("service\\.version \\S+ (`[^`]*`|\"[^\"]*\"|\\S+)");
 
     /** Draws a sample of the current traces and one of the baseline traces. */
     static ComparedSamples of(FilteredTraces current, FilteredTraces baseline)
@@ -90,13 +84,9 @@ record ComparedSamples(
      */
     boolean isSelection() {
         String query = current().query();
-        Set<String> versions =
-                Sets.symmetricDifference(versionsIn(query), versionsIn(baseline().query()));
-        return !query.equals(baseline().query()) && versions.isEmpty();
-    }
-
-    private static Set<String> versionsIn(String query) {
-        return VERSION.matcher(query).results().map(MatchResult::group).collect(Collectors.toSet());
+        String other = baseline().query();
+        return !query.equals(other)
+                && VersionConditions.in(query).equals(VersionConditions.in(other));
     }
 
     DiagnosisFilter current() {
