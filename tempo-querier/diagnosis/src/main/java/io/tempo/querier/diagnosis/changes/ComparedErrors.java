@@ -4,6 +4,7 @@ import static io.tempo.querier.diagnosis.changes.CallNode.Side.BASELINE;
 import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
 
 import com.google.common.collect.HashBasedTable;
+import com.google.common.collect.ImmutableTable;
 import com.google.common.collect.Table;
 
 import io.tempo.core.cause.ErrorKey;
@@ -23,16 +24,21 @@ import java.util.Set;
 final class ComparedErrors {
     private final Table<Operation, ErrorKey, Count> now;
     private final Table<Operation, ErrorKey, Count> before;
+
+    /** Null if the baseline's counts include those of the current traces, and so are no use. */
     private final ErrorCounts baseline;
 
     /** The fraction of the requests with errors that was read, on the side where it is smaller. */
     private final double storedShare;
 
     ComparedErrors(FilteredTraces current, FilteredTraces baseline) throws InterruptedException {
-        this.baseline = baseline.errors();
+        boolean includesCurrent =
+                baseline.filter().isEverything() && baseline.filter().overlaps(current.filter());
+        this.baseline = includesCurrent ? null : baseline.errors();
         now = byOperation(current.errors());
-        before = byOperation(baseline.errors());
-        storedShare = Math.min(storedShareOf(current), storedShareOf(baseline));
+        before = includesCurrent ? ImmutableTable.of() : byOperation(baseline.errors());
+        storedShare =
+                includesCurrent ? 1 : Math.min(storedShareOf(current), storedShareOf(baseline));
     }
 
     private static Table<Operation, ErrorKey, Count> byOperation(ErrorCounts errors) {
@@ -68,7 +74,7 @@ final class ComparedErrors {
                         nodes.first().operation().service(), nodes.first().operation().name());
         Set<ErrorKey> errors = in(operation);
         Map<ErrorKey, Occurrences> increased = new HashMap<>();
-        if (errors.size() > 1) {
+        if (errors.size() > 1 && baseline != null) {
             double requests = requests(nodes, CURRENT);
             double baselineRequests = requests(nodes, BASELINE);
             for (ErrorKey error : errors) {
