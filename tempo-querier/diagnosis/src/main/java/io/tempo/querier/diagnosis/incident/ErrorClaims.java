@@ -15,6 +15,7 @@ import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -174,17 +175,14 @@ final class ErrorClaims {
                                 && IncidentText.isTimeout(other)));
     }
 
-    /** Adds the unusual errors of a pool of which several differ only in their message. */
+    /** Adds the errors of a pool of which several differ only in their message. */
     private void addVariants(Map<String, Claim> claims, Anomaly pool) {
-        List<CountedError> unusual =
-                errorsOf(pool).stream().filter(error -> !rates.isUsual(error.id(), pool)).toList();
-        Multiset<ErrorKey> messages = HashMultiset.create();
-        unusual.forEach(error -> messages.add(error.key().withOtherMessages()));
-        unusual.stream()
-                .filter(
-                        error ->
-                                messages.count(error.key().withOtherMessages())
-                                        >= ErrorPools.LEAST_ERRORS)
+        Multimaps.index(errorsOf(pool), error -> error.key().withOtherMessages())
+                .asMap()
+                .values()
+                .stream()
+                .filter(variants -> variants.size() >= ErrorPools.LEAST_ERRORS)
+                .flatMap(Collection::stream)
                 .forEach(error -> add(claims, error, Claim.POOLED));
     }
 
@@ -279,15 +277,14 @@ final class ErrorClaims {
         }
         // Joining a trace can change the key of its error: a time-out gets the span that it waited
         // for, or a call the message of its caller. The requests then move from one ID to another.
-        Map<String, Double> missing =
+        Map<String, Double> missing = new HashMap<>();
+        for (SeriesKey key :
                 keys.stream()
-                        .map(key -> key.ofAllRoutes().as(SeriesKey.Kind.FAILURES))
+                        .map(one -> one.ofAllRoutes().as(SeriesKey.Kind.FAILURES))
                         .distinct()
-                        .collect(
-                                Collectors.groupingBy(
-                                        SeriesKey::operation,
-                                        Collectors.summingDouble(
-                                                key -> -surplusOf(key.service(), key.error()))));
+                        .toList()) {
+            missing.merge(key.operation(), -surplusOf(key.service(), key.error()), Double::sum);
+        }
         missing.forEach(
                 (operation, requests) -> {
                     if (requests > 0) {

@@ -246,13 +246,12 @@ final class Fault {
         }
         // Some routes call a slow service only rarely, so the start and end of their anomalies are
         // vague. A partial overlap is then enough.
+        int shared = Math.min(worst.to(), next.to()) - Math.max(worst.from(), next.from());
         boolean isSameDelay =
                 worst instanceof DelayAnomaly
                         && next instanceof DelayAnomaly
                         && next.harm() < worst.harm()
-                        && 3
-                                        * (Math.min(worst.to(), next.to())
-                                                - Math.max(worst.from(), next.from()))
+                        && 3 * shared
                                 >= Math.min(worst.to() - worst.from(), next.to() - next.from())
                         && next.subject().kind() == worst.subject().kind()
                         && (graph.suspectOf(next.subject()).equals(suspect(Anomaly.Kind.DELAY))

@@ -5,9 +5,10 @@ import io.tempo.querier.diagnosis.errors.ErrorImpact;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
 
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
+import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -52,18 +53,13 @@ record Findings(
 
     /** Adds up the requests of equal root operations, and returns the most frequent first. */
     static List<ErrorReport.Root> mostFirst(Stream<ErrorReport.Root> roots) {
-        Map<List<String>, Long> sums =
-                roots.collect(
-                        Collectors.groupingBy(
-                                root -> List.of(root.service(), root.operation()),
-                                Collectors.summingLong(ErrorReport.Root::requests)));
-        return sums.entrySet().stream()
-                .map(
-                        sum ->
-                                new ErrorReport.Root(
-                                        sum.getKey().getFirst(),
-                                        sum.getKey().getLast(),
-                                        sum.getValue()))
+        BinaryOperator<ErrorReport.Root> plus =
+                (a, b) ->
+                        new ErrorReport.Root(
+                                a.service(), a.operation(), a.requests() + b.requests());
+        Map<List<String>, ErrorReport.Root> sums = new HashMap<>();
+        roots.forEach(root -> sums.merge(List.of(root.service(), root.operation()), root, plus));
+        return sums.values().stream()
                 .sorted(
                         Comparator.comparingLong((ErrorReport.Root root) -> -root.requests())
                                 .thenComparing(ErrorReport.Root::operation)
