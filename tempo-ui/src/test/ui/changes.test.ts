@@ -31,6 +31,18 @@ test('a selection is compared with the rest of the query', () => {
   ]);
 });
 
+test('a range of over a day compares its last day with the day before', () => {
+  const day = 86400;
+  const { current, baseline } = sidesOf({ against: 'yesterday' }, { start: 3 * day, end: 10 * day })!;
+  equal(
+    [current.range, baseline.range],
+    [
+      { start: 9 * day, end: 10 * day },
+      { start: 8 * day, end: 9 * day },
+    ],
+  );
+});
+
 test('the results of a search for errors are compared with traces outside of it', () => {
   equal(sides({ q: '{ status = error }' }), ['{ status = error } 1000-5000', '{ } 1000-5000']);
   equal(sides({ q: '{ name = "a" && status = error && span.http.status_code = 503 }' })[1], '{ name = "a" } 1000-5000');

@@ -130,9 +130,14 @@ export interface ChangedAttributes extends Pick<Changes, 'values' | 'warnings'> 
   shared: Finding['shared'][];
 }
 
-/** The runs that the server selects in a range; undefined if there are no two, or much traffic. */
-export async function lastRunsOf(q: string, range: Range, signal: AbortSignal): Promise<Runs | undefined> {
-  return (await askDiagnosis<{ runs: Runs | null }>('api/changes/runs', { q, ...range }, signal)).runs ?? undefined;
+/** The runs that the server selects in a range, or why there are none. */
+export interface LastRuns {
+  runs: Runs | null;
+  reason: string;
+}
+
+export function lastRunsOf(q: string, range: Range, signal: AbortSignal): Promise<LastRuns> {
+  return askDiagnosis('api/changes/runs', { q, ...range }, signal);
 }
 
 /** Compares two sides, without their attributes. */

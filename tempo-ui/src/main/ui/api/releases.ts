@@ -27,9 +27,26 @@ export function placeIn(query: string): string[] {
   });
 }
 
-/** The releases of all services in a range and a {@link placeIn place}, the newest first. */
-export async function releasesOf(range: Range, place: string[], signal: AbortSignal): Promise<Release[]> {
-  const spans = [`${VERSION} != nil`, ...place].join(' && ');
+/** The service that a query asks for by name, if any. */
+export function serviceIn(query: string): string | undefined {
+  const named = filterOf(query)?.find(
+    ({ field, operator }) => /^(resource)?\.service\.name$/.test(field) && operator === '=',
+  );
+  return named?.value.slice(1, -1);
+}
+
+/**
+ * The releases of all services in a range and a {@link placeIn place}, the newest first.
+ *
+ * @param withUnversioned whether spans without a version count as the version `''`
+ */
+export async function releasesOf(
+  range: Range,
+  place: string[],
+  withUnversioned: boolean,
+  signal: AbortSignal,
+): Promise<Release[]> {
+  const spans = [...(withUnversioned ? [] : [`${VERSION} != nil`]), ...place].join(' && ');
   const query = `{ ${spans} } | count_over_time() by (${SERVICE}, ${VERSION}) with (exemplars=false, sample=true)`;
   return releasesIn((await seriesOf(query, range, signal)).series ?? [], range);
 }
@@ -41,7 +58,7 @@ export function releasesIn(series: Series[], range: Range, step = stepOf(range))
       const at = occupied([one], range, step)?.start;
       return at === undefined
         ? []
-        : [{ service: labelOf(one, SERVICE) ?? '', version: labelOf(one, VERSION) ?? '', at }];
+        : [{ service: labelOf(one, SERVICE) ?? '', version: labelOf(one, VERSION)?.replace(/^nil$/, '') ?? '', at }];
     })
     .sort((a, b) => b.at - a.at || b.version.localeCompare(a.version, 'en', { numeric: true }));
   return versions.flatMap(({ service, version, at }, i) => {

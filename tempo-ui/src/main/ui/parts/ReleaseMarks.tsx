@@ -27,9 +27,9 @@ export function useReleases(
   const wanted = range && (needed || range.end - range.start <= LONGEST_MARKED);
   const place = placeIn(currentView().q ?? '');
   return useAnswer(
-    async (signal) => (wanted ? releasesOf(await settled(range), place, signal) : undefined),
+    async (signal) => (wanted ? releasesOf(await settled(range), place, needed, signal) : undefined),
     [range?.start, range?.end],
-    { key: ['releases', currentView().service, wanted, place.join()], after },
+    { key: ['releases', currentView().service, wanted, needed, place.join()], after },
   );
 }
 

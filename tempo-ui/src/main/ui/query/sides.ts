@@ -6,8 +6,8 @@ import { conditionsOf, conditionText, FAILED, FAILED_REQUESTS, narrowed, queryOf
 import { inTracesOf, selecting } from './spanFilters';
 import { wordsOf } from './tokens';
 
-/** What the traces are compared with: an earlier time, the rest of the range, or another version. */
-const AGAINST = ['before', 'yesterday', 'week', 'rest', 'version'] as const;
+/** What the traces are compared with: an earlier time or run, the rest of the range, or another version. */
+const AGAINST = ['before', 'run', 'yesterday', 'week', 'rest', 'version'] as const;
 export type Against = (typeof AGAINST)[number];
 
 export function isEarlierTime(against: Against): boolean {
@@ -15,12 +15,17 @@ export function isEarlierTime(against: Against): boolean {
 }
 
 /** The same time of day, also across a change of daylight saving time. */
-function daysBefore({ start, end }: Range, days: number): Range {
-  const date = new Date(1000 * start);
-  const earlier = date.setDate(date.getDate() - days) / 1000;
-  return { start: earlier, end: Math.min(start, earlier + end - start) };
+function daysBefore(seconds: number, days: number): number {
+  const date = new Date(1000 * seconds);
+  return date.setDate(date.getDate() - days) / 1000;
 }
 
+/** The current side of a range without a selection. The two sides must not overlap. */
+export function latestFor(against: Against, range: Range): Range {
+  return against === 'yesterday' || against === 'week'
+    ? { start: Math.max(range.start, daysBefore(range.end, against === 'week' ? 7 : 1)), end: range.end }
+    : latestOf(range);
+}
 export function againstOf({ against, q = '', tab }: View): Against {
   return AGAINST.find((one) => one === against) ?? (tab === 'explain' || asksForErrors(q) ? 'rest' : 'before');
 }
@@ -36,25 +41,30 @@ export function selectionFilter({ q = '', sel }: View): string {
   return sel || (asksForErrors(q) ? '{ }' : wantsTraces(selecting(q)) ? FAILED_REQUESTS : queryOf([FAILED]));
 }
 
-/** The two sides that a view names; undefined if it compares versions and has none yet. */
+/** The two sides that a view names; undefined if it compares versions or runs and has none. */
 export function sidesOf(view: View, range: Range): Sides | undefined {
   const query = selecting(view.q ?? '');
   const part = selectedRange(view);
-  switch (againstOf(view)) {
+  const against = againstOf(view);
+  const baseline = selectedRange({ selstart: view.basestart, selend: view.baseend });
+  const given = part && baseline && { current: { query, range: part }, baseline: { query, range: baseline } };
+  switch (against) {
+    case 'run':
+      return given && { ...given, areRuns: true };
     case 'before': {
-      const baseline = selectedRange({ selstart: view.basestart, selend: view.baseend });
-      if (part && baseline) {
-        return { current: { query, range: part }, baseline: { query, range: baseline }, areRuns: view.runs === 'true' };
+      if (given) {
+        return given;
       }
       const now = part && part.start > range.start ? part : latestOf(range);
       return { current: { query, range: now }, baseline: { query, range: { start: range.start, end: now.start } } };
     }
     case 'yesterday':
     case 'week': {
-      const now = part ?? range;
+      const now = latestFor(against, part ?? range);
+      const start = daysBefore(now.start, against === 'week' ? 7 : 1);
       return {
         current: { query, range: now },
-        baseline: { query, range: daysBefore(now, view.against === 'week' ? 7 : 1) },
+        baseline: { query, range: { start, end: Math.min(now.start, start + now.end - now.start) } },
       };
     }
     case 'rest': {
@@ -71,11 +81,14 @@ export function sidesOf(view: View, range: Range): Sides | undefined {
     }
     case 'version': {
       const { service, version, previous } = view;
-      const side = (name: string) => ({
-        query: inTracesOf(query, `${SERVICE} = ${JSON.stringify(service)} && ${VERSION} = ${JSON.stringify(name)}`),
+      const side = (name?: string) => ({
+        query: inTracesOf(
+          query,
+          `${SERVICE} = ${JSON.stringify(service)} && ${VERSION} = ${name ? JSON.stringify(name) : 'nil'}`,
+        ),
         range,
       });
-      return service && version && previous ? { current: side(version), baseline: side(previous) } : undefined;
+      return service && (version || previous) ? { current: side(version), baseline: side(previous) } : undefined;
     }
   }
 }

@@ -9,15 +9,16 @@ import { count, duration, time } from '../../parts/format';
 import { comparing, INCIDENT_KINDS, periodOf } from '../../parts/incidents';
 import { Problem } from '../../parts/Parts';
 import { FAILED_REQUESTS } from '../../query/conditions';
-import { againstOf, isEarlierTime, selectedRange, selectionFilter, type Against } from '../../query/sides';
+import { againstOf, isEarlierTime, latestFor, selectedRange, selectionFilter, type Against } from '../../query/sides';
 import { selecting } from '../../query/spanFilters';
 import { useAnswer, type Answer } from '../../state/answer';
-import { latestOf, type Range } from '../../state/range';
+import type { Range } from '../../state/range';
 import { change, show, type View } from '../../state/url';
 import { slowestFilter } from './slowest';
 
 const BASELINES: Record<Against, string> = {
   before: 'the time before',
+  run: 'the previous run',
   yesterday: 'yesterday',
   week: 'last week',
   rest: 'the rest',
@@ -28,7 +29,6 @@ const WHOLE_TIME = {
   selend: undefined,
   basestart: undefined,
   baseend: undefined,
-  runs: undefined,
 };
 
 /** Chooses the two sides. */
@@ -47,25 +47,30 @@ export function SideChoice({
 }) {
   const against = againstOf(view);
   const { q, since, start, end } = view;
+  const choose = (other: Against) => {
+    // A time that was selected is compared with another earlier time. A run has its own.
+    const keepsTime = [against, other].every((one) => isEarlierTime(one) && one !== 'run');
+    const { selstart, selend } = keepsTime ? view : WHOLE_TIME;
+    show({ p: 'changes', q, since, start, end, against: other, selstart, selend });
+  };
   return (
     <div class="side-choice">
-      {isEarlierTime(against) && <Times view={view} range={range} incidents={incidents} runs={runs} />}
+      {against === 'run'
+        ? runs && <p class="selection">{visible(`The newest run of ${runs.service}`)}</p>
+        : isEarlierTime(against) && <Times view={view} range={range} incidents={incidents} />}
       {against === 'rest' && <Selection view={view} range={range} />}
       {against === 'version' && releases.failure !== undefined && <Problem failure={releases.failure} />}
       {against === 'version' && releases.value && <Versions view={view} releases={releases.value} />}
       <label class="against">
         compared with{' '}
-        <select
-          value={against}
-          onChange={(event) => show({ p: 'changes', q, since, start, end, against: event.currentTarget.value })}
-        >
+        <select value={against} onChange={(event) => choose(event.currentTarget.value as Against)}>
           {Object.entries(BASELINES).map(([name, text]) => (
-            <option value={name}>{name === 'before' && isOfRuns(view, runs) ? 'the previous run' : text}</option>
+            <option value={name}>{text}</option>
           ))}
         </select>
       </label>
-      {isOfRuns(view, runs) && runs!.skippedRuns > 0 && (
-        <span class="hint">{`Skipped ${count(runs!.skippedRuns, 'run')} with only jobs.`}</span>
+      {runs && runs.skippedRuns > 0 && (
+        <span class="hint">{`Skipped ${count(runs.skippedRuns, 'run')} with only jobs.`}</span>
       )}
       {isEarlierTime(against) && <span class="hint">Drag over the chart to choose another time.</span>}
     </div>
@@ -75,41 +80,17 @@ export function SideChoice({
 /** The parameters that compare the last run of a service with the one before. */
 export function comparingRuns({ start, end, baselineStart, baselineEnd }: Runs): View {
   const [selstart, selend, basestart, baseend] = [start, end, baselineStart, baselineEnd].map(String);
-  return { against: 'before', selstart, selend, basestart, baseend, runs: 'true' };
+  return { against: 'run', selstart, selend, basestart, baseend };
 }
 
-function isOfRuns({ selstart, basestart }: View, runs: Runs | undefined): boolean {
-  return runs !== undefined && basestart !== undefined && selstart === String(runs.start);
-}
-
-function Times({
-  view,
-  range,
-  incidents,
-  runs,
-}: {
-  view: View;
-  range: Range;
-  incidents: Incident[];
-  runs: Runs | undefined;
-}) {
+function Times({ view, range, incidents }: { view: View; range: Range; incidents: Incident[] }) {
   const against = againstOf(view);
-  const now = against === 'before' ? latestOf(range) : range;
+  const now = latestFor(against, range);
   const latest = `The last ${duration(1e9 * (now.end - now.start))}`;
-  const choices: { text: string; to: View }[] = [
-    ...(runs
-      ? [
-          {
-            text: `The newest run of ${runs.service}, since ${time(1000 * runs.start)}`,
-            to: comparingRuns(runs),
-          },
-        ]
-      : []),
-    ...incidents.map((one) => ({
-      text: `${INCIDENT_KINDS[one.kind]} in ${one.service || 'all services'}, ${periodOf(one)}`,
-      to: { ...comparing(one), runs: undefined },
-    })),
-  ];
+  const choices = incidents.map((one) => ({
+    text: `${INCIDENT_KINDS[one.kind]} in ${one.service || 'all services'}, ${periodOf(one)}`,
+    to: comparing(one),
+  }));
   const chosen = choices.findIndex(({ to }) => to.selstart === view.selstart && view.basestart !== undefined);
   return (
     <p class="selection">
@@ -190,11 +171,12 @@ function Selection({ view, range }: { view: View; range: Range }) {
 }
 
 function Versions({ view, releases }: { view: View; releases: Release[] }) {
-  const { service, version, previous } = view;
-  if (!service) {
+  const { service, version = '', previous = '' } = view;
+  if (!service || !(version || previous)) {
     return (
       <p class="selection">
-        No service has more than one <code>service.version</code> in this time.
+        {service ? visible(`The service ${service} has no other `) : 'No service has more than one '}
+        <code>service.version</code> in this time.
       </p>
     );
   }
@@ -207,9 +189,13 @@ function Versions({ view, releases }: { view: View; releases: Release[] }) {
     ]),
   ];
   const choice = (name: 'version' | 'previous', label: string) => (
-    <select aria-label={label} value={view[name]} onChange={(event) => change({ [name]: event.currentTarget.value })}>
-      {versions.map((one = '') => (
-        <option value={one}>{visible(one)}</option>
+    <select
+      aria-label={label}
+      value={view[name] ?? ''}
+      onChange={(event) => change({ [name]: event.currentTarget.value })}
+    >
+      {versions.map((one) => (
+        <option value={one}>{visible(one) || 'no version'}</option>
       ))}
     </select>
   );
@@ -232,5 +218,5 @@ function Versions({ view, releases }: { view: View; releases: Release[] }) {
 }
 
 export function parametersOf(release: Release | undefined): View {
-  return { service: release?.service, version: release?.version, previous: release?.previous };
+  return release ? { service: release.service, version: release.version, previous: release.previous } : {};
 }

@@ -47,7 +47,9 @@ export function SidesChart({
   const against = againstOf(view);
   const choose = (selection: Selection) => {
     const chosen = { ...selectionParameters(density.axis, selection), basestart: undefined, baseend: undefined };
-    change(isEarlierTime(against) ? { ...chosen, against, sel: undefined } : chosen);
+    change(
+      isEarlierTime(against) ? { ...chosen, against: against === 'run' ? 'before' : against, sel: undefined } : chosen,
+    );
   };
   const part = sides?.current.range ?? range;
   const bounds = boundsIn(against === 'rest' ? (view.sel ?? '') : '', density.axis.field);

@@ -1,9 +1,10 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
-import { changesOf, lastRunsOf, type Runs, type SideFigures } from '../../api/changes';
+import { changesOf, lastRunsOf, type LastRuns, type SideFigures } from '../../api/changes';
 import { incidentsOf } from '../../api/incidents';
+import { serviceIn } from '../../api/releases';
 import { settled } from '../../api/settled';
-import { about, amount, count, duration } from '../../parts/format';
+import { about, amount, count, duration, timeRange } from '../../parts/format';
 import { comparing } from '../../parts/incidents';
 import { Loading, Problem, Warnings } from '../../parts/Parts';
 import { useReleases } from '../../parts/ReleaseMarks';
@@ -61,18 +62,24 @@ export function WhatChanged() {
   );
 }
 
-/** The last two runs in a range. They follow the clock only if there were any, which spares a busy server. */
-function useRuns(view: View, range: Range): Answer<Runs | undefined> {
-  const isWanted = againstOf(view) === 'before';
-  const answer: Answer<Runs | undefined> = useAnswer(
+/** Until the user chooses, the last run of an application or else the newest incident is compared. */
+function isUnchosen(view: View): boolean {
+  return againstOf(view) === 'before' && !view.against && !view.selstart;
+}
+
+/** The last two runs in a range. Unless chosen, they follow the clock only if there were any, which spares a busy server. */
+function useRuns(view: View, range: Range): Answer<LastRuns | undefined> {
+  const isChosen = againstOf(view) === 'run';
+  const isWanted = isChosen || isUnchosen(view);
+  const answer: Answer<LastRuns | undefined> = useAnswer(
     async (signal) => {
-      const hadNone = byClock() && !answer.running && !answer.value && answer.failure === undefined;
+      const hadNone = !isChosen && byClock() && !answer.running && !answer.value?.runs && answer.failure === undefined;
       return isWanted && !hadNone ? lastRunsOf(selecting(view.q ?? ''), range, signal) : undefined;
     },
     [range],
-    { key: ['runs', view.q, isWanted] },
+    { key: ['runs', view.q, isWanted, isChosen] },
   );
-  return answer;
+  return isWanted ? answer : { running: false };
 }
 
 function Comparison({
@@ -83,16 +90,16 @@ function Comparison({
 }: {
   address: View;
   range: Range;
-  lastRuns: Answer<Runs | undefined>;
+  lastRuns: Answer<LastRuns | undefined>;
   isFitting: boolean;
 }) {
   const against = againstOf(address);
   const releases = useReleases(range, against === 'version');
   const query = selecting(address.q ?? '');
-  // Until the user chooses, the last run of an application or else the newest incident is compared; or of versions, those of the newest release.
-  const isUnchosen = against === 'before' && !address.against && !address.selstart;
-  const runs = lastRuns.value;
-  const opensOnIncident = isUnchosen && !runs;
+  const runs = lastRuns.value?.runs ?? undefined;
+  const opensOnIncident = isUnchosen(address) && !runs;
+  const service = address.service ?? serviceIn(query);
+  const release = releases.value?.find((one) => !service || one.service === service);
   const found = useAnswer(
     async (signal) =>
       against === 'before'
@@ -104,22 +111,22 @@ function Comparison({
   const incidents = found.value?.incidents.filter(({ compared }) => compared) ?? [];
   const view =
     against === 'version' && !address.service
-      ? { ...address, ...parametersOf(releases.value?.[0]) }
+      ? { ...address, service, ...parametersOf(release) }
       : opensOnIncident && incidents[0]
         ? { ...address, ...comparing(incidents[0]) }
-        : isUnchosen && runs
+        : runs
           ? { ...address, ...comparingRuns(runs) }
           : address;
   const isSearching = lastRuns.running || found.running;
   const after = {
-    running: (isFitting && !view.basestart) || (isUnchosen && lastRuns.running) || (opensOnIncident && isSearching),
+    running: (isFitting && !view.basestart) || lastRuns.running || (opensOnIncident && isSearching),
     failure: opensOnIncident && [found.failure, lastRuns.failure].includes(CANCELLED) ? CANCELLED : undefined,
   };
   // When the clock moves the range, the comparison follows once its incidents are known.
   const compared = (opensOnIncident && found.value?.range) || range;
   const sides = after.running || after.failure ? undefined : sidesOf(view, compared);
   // The sides as they were chosen, wherever the range has moved.
-  const key = [query, against, isUnchosen, JSON.stringify(sidesOf(address, { start: 0, end: 0 }))];
+  const key = [query, against, isUnchosen(address), JSON.stringify(sidesOf(address, { start: 0, end: 0 }))];
   const comparison = useAnswer(
     async (signal) =>
       sides && {
@@ -150,7 +157,10 @@ function Comparison({
   return (
     <>
       <SideChoice view={view} range={range} releases={releases} incidents={incidents} runs={runs} />
-      {lastRuns.failure !== undefined && value && <Problem failure={lastRuns.failure} part="Not checked for runs" />}
+      {lastRuns.failure !== undefined && (value || against === 'run') && (
+        <Problem failure={lastRuns.failure} part="Not checked for runs" />
+      )}
+      {against === 'run' && lastRuns.value && !runs && <Warnings texts={[lastRuns.value.reason]} />}
       {found.failure !== undefined && failure === undefined && (
         <Problem failure={found.failure} part="Not checked for incidents" />
       )}
@@ -161,8 +171,18 @@ function Comparison({
       {value && (
         <div class={running ? 'comparison verdicts older' : 'comparison verdicts'}>
           <div class="sides" role="status">
-            <SideSummary look="selected" name="Current" figures={value.changes.current} />
-            <SideSummary look="others" name="Baseline" figures={value.changes.baseline} />
+            <SideSummary
+              look="selected"
+              name="Current"
+              range={value.sides.current.range}
+              figures={value.changes.current}
+            />
+            <SideSummary
+              look="others"
+              name="Baseline"
+              range={value.sides.baseline.range}
+              figures={value.changes.baseline}
+            />
           </div>
           {leadsWithAttributes && attributes}
           {(isUnchanged || findings.length > 0) && (
@@ -195,10 +215,12 @@ function Comparison({
 function SideSummary({
   look,
   name,
+  range,
   figures: { sample, failedShare, medianMs, p95Ms, empty },
 }: {
   look: string;
   name: string;
+  range: Range;
   figures: SideFigures;
 }) {
   return (
@@ -209,6 +231,7 @@ function SideSummary({
         {empty || sample.traces === 0
           ? 'no requests'
           : `${amount(failedShare, 'share')} failed of ${about(sample.sampled, count(sample.total, 'request'))} · median ${duration(1e6 * medianMs)} · p95 ${duration(1e6 * p95Ms)}`}
+        <small class="hint">{timeRange(1000 * range.start, 1000 * range.end)}</small>
       </span>
     </p>
   );

@@ -20,16 +20,16 @@ import java.time.Instant;
         sortOptions = false,
         description = {
             "Shows which operations got slower, fail more, or are called more or less often.",
-            "Without --start or a baseline, it compares the last two runs of a restarted service.",
-            "Otherwise the baseline is the time just before --start; with --baseline, the same time"
-                    + " range."
+            "Without a baseline, it compares the last two runs of a service that was restarted in"
+                + " the time range, or else the range with the time before."
         })
 final class ChangesCommand extends SelectionCommand {
 
     @Option(
             names = "--baseline",
             paramLabel = "QUERY",
-            description = "compare with the traces of this query; '{ }' for all others")
+            description =
+                    "compare with this query's traces in the same range; '{ }' for all others")
     private String baseline;
 
     @Option(
@@ -59,7 +59,7 @@ final class ChangesCommand extends SelectionCommand {
             if (baselineEnd != null) {
                 throw wrong("--baseline-end needs --baseline-start");
             }
-            return baseline == null && !has("--start") ? request.with("lastRuns", "true") : request;
+            return baseline == null ? request.with("lastRuns", "true") : request;
         }
         Instant now = Instant.now();
         long start = baselineStart.at(now).getEpochSecond();

@@ -142,6 +142,64 @@ class RestartLoopTest extends WithEmptyServer {
         assertThat(browser.count(".findings li")).isEqualTo(4);
         browser.see(".sides p:last-child", "0% failed of 17 requests");
         browser.checkAccessibility();
+
+        browser.click(".against option", "yesterday");
+        browser.see(".sides p:last-child", "no requests");
+        browser.click(".against option", "the previous run");
+        browser.see(".findings li", "coupon is null");
+    }
+
+    @Test
+    void changesSaysWhyItHasNoRunsAndKeepsADraggedTime(Browser browser) throws Exception {
+        run(1, 500, false);
+        browser.open(tempo.address("/ui/?p=changes"));
+        browser.see(".sides", "");
+        browser.click(".against option", "the previous run");
+        browser.see(".note", "no two runs");
+        assertThat(browser.count(".sides")).isZero();
+
+        browser.click(".against option", "yesterday");
+        browser.see(".heat", "");
+        browser.drag(".durations svg", 0.6, 0.2, 0.95, 0.6);
+        String dragged = browser.see(".selection .chip", "").getText();
+        browser.awaitIdle();
+        String dates = browser.see(".sides p:last-child small", "").getText();
+        browser.click(".against option", "last week");
+        browser.awaitIdle();
+        assertThat(browser.see(".selection .chip", "").getText()).isEqualTo(dragged);
+        assertThat(browser.see(".sides p:last-child small", "").getText()).isNotEqualTo(dates);
+    }
+
+    @Test
+    void anotherVersionIsOneOfTheQuerysServiceEvenIfItHasNoName(Browser browser) throws Exception {
+        release("cart", "", 900, 5);
+        release("cart", "2.0", 600, 500);
+        release("web", "1", 900, 5);
+        release("web", "2", 300, 5);
+        release("mail", "1", 900, 5);
+        String page = tempo.address("/ui/?p=changes&against=version&q=service:");
+        browser.open(page + "cart");
+        browser.see(".selection option:checked", "no version");
+        browser.see(".findings li", "5 ms → 500 ms");
+
+        browser.open(page + "mail");
+        browser.see(".selection", "The service mail has no other");
+    }
+
+    private void release(String service, String version, int secondsAgo, int millis)
+            throws Exception {
+        Shop shop = new Shop(++traces);
+        for (int i = 0; i < 30; i++) {
+            shop.root(service, "GET /", (nowMillis - 1000L * (secondsAgo - i)) * 1_000_000, millis)
+                    .finish();
+        }
+        ExportTraceServiceRequest.Builder request = shop.request().toBuilder();
+        var resource = request.getResourceSpansBuilder(0).getResourceBuilder();
+        resource.clearAttributes().addAttributes(text("service.name", service));
+        if (!version.isEmpty()) {
+            resource.addAttributes(text("service.version", version));
+        }
+        tempo.send(request.build());
     }
 
     @Test

@@ -15,7 +15,6 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /** Offers the routes of the {@link DiagnosisApi} as MCP tools for language models. */
 final class McpDiagnosis {
@@ -64,7 +63,7 @@ final class McpDiagnosis {
                                 Tool.Argument.optional(
                                         "group_id",
                                         "the id of a group, or several with commas; give the query"
-                                            + " and times that listed it"),
+                                                + " and times that listed it"),
                                 McpForm.SHORT.argument()),
                         this::errors),
                 new Tool<>(
@@ -76,9 +75,9 @@ final class McpDiagnosis {
                             + " finding's \"shared\" is what its slow or failed calls have in"
                             + " common; \"usual\" means that they were always so. Compares a time"
                             + " range with the time before, one version with another, or slow or"
-                            + " failed traces with the rest. Without start, since, a baseline or an"
-                            + " incident, it compares the last two runs of a restarted application,"
-                            + " and lists the errors that are new or gone.",
+                            + " failed traces with the rest. Without a baseline or an incident, it"
+                            + " compares the last two runs of an application restarted in the"
+                            + " range, and lists the errors that are new or gone.",
                         McpRange.arguments(
                                 QUERY,
                                 Tool.Argument.optional(
@@ -92,8 +91,7 @@ final class McpDiagnosis {
                                                 + " baseline_start is given; { } for all others"),
                                 Tool.Argument.optional(
                                         "baseline_start",
-                                        "beginning of the time range to compare with; without it"
-                                            + " and baseline_query, the range just before start"),
+                                        "beginning of the time range to compare with"),
                                 Tool.Argument.optional(
                                         "baseline_end", "its end; start if left out"),
                                 new Tool.Argument(
@@ -202,8 +200,7 @@ final class McpDiagnosis {
                             .with("baselineEnd", to.getEpochSecond());
         } else if (arguments.containsKey("baseline_end")) {
             throw ApiException.badRequest("baseline_end needs baseline_start");
-        } else if (Stream.of("start", "since", "baseline_query")
-                .noneMatch(arguments::containsKey)) {
+        } else if (!arguments.containsKey("baseline_query")) {
             parameters = parameters.with("lastRuns", true);
         }
         ObjectNode answer = DiagnosisApi.json(api.changes(parameters, caller), caller);

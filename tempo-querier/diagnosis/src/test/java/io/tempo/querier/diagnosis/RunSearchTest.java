@@ -103,15 +103,15 @@ class RunSearchTest {
     }
 
     @Test
-    void aThousandRequestsAreTooManyButJobsAndOtherServicesDoNotCount() throws Exception {
+    void aLoadTestHidesNoRunsButABusyServerHasNone() throws Exception {
         SpanSource source =
                 traces("r1")
                         .add(1100, 998, REQUEST.inProcess("2"))
                         .add(1100, 1100, JOB.inProcess("2"));
         assertThat(search(source, "{ }").runs()).isNotNull();
-        assertThat(search(source.add(1200, 1, REQUEST.inProcess("2")), "{ }").reason())
-                .contains("too many");
-
+        source.add(1200, 2500, REQUEST.inProcess("3"));
+        assertThat(search(source, "{ }").runs())
+                .isEqualTo(new Runs("web", 1200, 2000, 1100, 1199, 0));
         SpanSource shared = traces("r1 r2").add(1100, 11_000, Call.server("other", 1));
         assertThat(search(shared, "{ }").reason()).contains("too many");
         assertThat(search(shared, "{ resource.service.name = `web` }").runs()).isNotNull();

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
@@ -104,7 +105,7 @@ class TwoRunsTest {
         assertThat(findings(List.of(page(2), page(3), page(4)), List.of(page(5), page(7), page(9))))
                 .isEmpty();
         assertThat(findings(thrice(page(2)), thrice(page(0).with("http.status_code", "401"))))
-                .isEmpty();
+                .containsExactly("web serve: 0% → 100% refused");
         assertThat(findings(List.of(page(1)), List.of(page(4)))).isEmpty();
     }
 
@@ -130,6 +131,69 @@ class TwoRunsTest {
                         client("web", 1).failing("the pool cannot connect"))) {
             assertThat(findings(before, List.of(PAGE, PAGE, request))).isEmpty();
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"401", "404"})
+    void aRouteThatBeginsToRefuseEveryRequestIsAFindingAndSoIsItsFix(String code) throws Exception {
+        Call route = PAGE.with("http.route", "/cart");
+        Call refused = route.with("http.status_code", code);
+        ChangeReport report = changes(runs(thrice(route.ok()), thrice(refused)), true);
+        assertThat(report.findings())
+                .map(one -> one.text() + " | " + one.message())
+                .containsExactly("web serve: 0% → 100% refused | HTTP " + code);
+        assertThat(findings(thrice(refused), thrice(route.ok())))
+                .containsExactly("web serve: 100% → 0% refused");
+        assertThat(findings(thrice(refused), thrice(refused))).isEmpty();
+    }
+
+    @Test
+    void refusalsWithoutARouteAreAFindingOnlyIfARouteHasVanished() throws Exception {
+        Call cart = PAGE.named("GET /cart").with("http.route", "/cart").ok();
+        Call unknown = PAGE.named("GET").with("http.status_code", "404");
+        List<Call> before = List.of(cart, cart, cart, unknown);
+        assertThat(findings(before, List.of(unknown, unknown, unknown, unknown)))
+                .containsExactly(
+                        "web GET /cart: 3 → 0 requests, while 1 → 4 were refused without a route");
+        Call denied = PAGE.named("GET").with("http.status_code", "401");
+        assertThat(findings(before, List.of(PAGE, unknown, denied, denied))).hasSize(1);
+        assertThat(findings(before, List.of(cart, unknown, unknown, unknown))).isEmpty();
+        assertThat(findings(before, List.of(PAGE, unknown))).isEmpty();
+    }
+
+    private static Call select(String table, double millis) {
+        return client("web", millis)
+                .with("db.system", "h2")
+                .with("db.statement", "select name from " + table);
+    }
+
+    @Test
+    void aQueryThatBecomesManyTimesSlowerIsAFinding() throws Exception {
+        IntFunction<Call> taking = millis -> server("web", 5, select("plans", millis));
+        List<Call> before = List.of(taking.apply(140), taking.apply(5), taking.apply(5));
+        assertThat(findings(before, thrice(taking.apply(77))))
+                .singleElement()
+                .asString()
+                .contains("from plans", "5 ms → 77 ms");
+        assertThat(findings(before, thrice(taking.apply(20)))).isEmpty();
+    }
+
+    @Test
+    void aQueryThatReplacesAnotherIsNoFindingUnlessItIsFarSlower() throws Exception {
+        List<Call> calls = new ArrayList<>(Collections.nCopies(20, select("pets", 0.4)));
+        calls.add(select("owners", 17));
+        Call separate = server("web", 30, calls.toArray(Call[]::new));
+        IntFunction<Call> joined = millis -> server("web", 30, select("owners_with_pets", millis));
+        assertThat(findings(thrice(joined.apply(28)), thrice(separate)))
+                .singleElement()
+                .asString()
+                .contains("from pets", "0 → 20 calls");
+        assertThat(findings(thrice(separate), thrice(joined.apply(28))))
+                .singleElement()
+                .asString()
+                .contains("from pets", "20 → 0 calls");
+        assertThat(findings(thrice(separate), thrice(joined.apply(900))).getFirst())
+                .contains("owners_with_pets", "0 → 1 calls");
     }
 
     @Test

@@ -99,11 +99,8 @@ class DiagnosisTest {
         JsonNode ofMcp = tool("get-changes", "start", "", "end", end.toString());
         RestartedService.check(ofMcp);
         assertThat(ofMcp.at("/baseline/name").asText()).isEqualTo("the previous run");
-        assertThat(
-                        tool("get-changes", "start", "", "since", "1h", "end", end.toString())
-                                .has("runs"))
-                .isFalse();
-
+        RestartedService.check(
+                tool("get-changes", "start", "", "since", "1h", "end", end.toString()));
         try (TestTempo own = TestTempo.start(folder.resolve("runs"))) {
             own.send("application/json", RestartedService.spans(NOW.getEpochSecond() - 100));
             String url = "--url=" + own.http("");
@@ -115,7 +112,9 @@ class DiagnosisTest {
                             "no coupon",
                             "error gone: restarted GET /",
                             "disk full");
-            assertThat(Outcome.of("query", "changes", "--since=1h", url).out())
+            assertThat(Outcome.of("query", "changes", "--since=2h", url).out())
+                    .contains("the previous run", "no coupon");
+            assertThat(Outcome.of("query", "changes", "--baseline-start=2h", url).out())
                     .contains("the baseline is empty")
                     .doesNotContain("no changes", "newest run");
         }

@@ -62,6 +62,7 @@ final class Differences {
             tested.add(pooled);
             runs.flatMap(one -> one.newErrors(pooled))
                     .or(() -> ErrorChange.of(pooled, sides))
+                    .or(() -> runs.flatMap(one -> one.otherRefusals(pooled)))
                     .ifPresent(found::add);
         }
         List<CallNode> called = all.stream().filter(CallChange::isComparable).toList();
@@ -71,6 +72,10 @@ final class Differences {
                     .or(() -> runs.flatMap(one -> one.otherCount(nodes)))
                     .ifPresent(found::add);
         }
+        if (runs.isPresent()) {
+            tree.nodes().forEach(node -> RunChanges.lostRoute(node, sides).ifPresent(found::add));
+        }
+        found.removeAll(RewrittenSql.replacements(found));
         List<Difference> blamed = new ArrayList<>(found);
         if (found.stream().anyMatch(Differences::isSlowEdge)) {
             List<Difference> likely =

@@ -10,7 +10,9 @@ import io.tempo.core.names.Statements;
 import io.tempo.core.tempopb.TraceCall;
 import io.tempo.querier.diagnosis.WeightedTrace;
 
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -34,6 +36,9 @@ final class RewrittenSql {
     private static final Pattern VERB = Pattern.compile("(\\S+)()");
     private static final Pattern VERB_AND_TABLE =
             Pattern.compile("(?is)(\\S+)(?:.*?\\s(?:from|into))?\\s([^\\s(]+)");
+
+    private static final Pattern SQL_VERB =
+            Pattern.compile("(?i)(select|insert|update|delete|merge)\\b()");
 
     private final Map<Query, String> successors = new HashMap<>();
 
@@ -87,6 +92,37 @@ final class RewrittenSql {
         Set<String> names = Sets.newHashSet(name);
         names.addAll(Maps.filterKeys(successors, query -> query.statement().equals(name)).values());
         return names;
+    }
+
+    /**
+     * Returns the differences which only say that a query took the place of another, and is not far
+     * slower. These are the queries that could not be paired in the tree: those of another table,
+     * and the spans with which an ORM wraps its statements.
+     */
+    static List<Difference> replacements(List<Difference> found) {
+        List<Difference> paired = new ArrayList<>();
+        for (Difference added : found) {
+            if (added.kind() == Difference.Kind.MORE_CALLS && added.before() == 0) {
+                found.stream()
+                        .filter(lost -> replaces(added, lost) && !paired.contains(lost))
+                        .findFirst()
+                        .ifPresent(lost -> Collections.addAll(paired, added, lost));
+            }
+        }
+        return paired;
+    }
+
+    private static boolean replaces(Difference added, Difference lost) {
+        CallNode node = added.nodes().getFirst();
+        String verb = kindOf(added.operation().name(), SQL_VERB);
+        return lost.kind() == Difference.Kind.FEWER_CALLS
+                && lost.after() == 0
+                && Math.abs(lost.before() - added.after()) < 0.5
+                && lost.nodes().stream().anyMatch(other -> other.parent() == node.parent())
+                && lost.operation().peer().equals(added.operation().peer())
+                && !verb.isEmpty()
+                && verb.equals(kindOf(lost.operation().name(), SQL_VERB))
+                && !TimeChange.isFarSlower(node, added.deltaMillis(), -lost.deltaMillis());
     }
 
     private static Set<Use> usesIn(

@@ -7,6 +7,7 @@ import io.tempo.core.cause.Outcome;
 import io.tempo.core.names.MessageNormalizer;
 import io.tempo.core.tempopb.TraceCall;
 import io.tempo.core.tempopb.TraceCause;
+import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.facts.ReportNumbers;
 
@@ -152,7 +153,8 @@ final class RunChanges {
 
     /**
      * Returns the errors that begin in an operation and that its service did not have in the
-     * previous run. Refusals and cancellations do not count, since they depend on the client.
+     * previous run. Single refusals and cancellations do not count, since they depend on the
+     * client.
      */
     Optional<Difference> newErrors(OperationNodes operation) {
         List<NodeCalls> failed =
@@ -201,6 +203,85 @@ final class RunChanges {
                                 ? ErrorChange.FAILURE * Math.sqrt(share)
                                 : ErrorChange.HANDLED * share,
                         NodeCalls.typical(failed)));
+    }
+
+    /** Returns that an operation has begun or ceased to refuse every request. */
+    Optional<Difference> otherRefusals(OperationNodes operation) {
+        OperationNodes nodes = covered(operation);
+        List<NodeCalls> now = ErrorShares.visits(nodes, CURRENT).toList();
+        List<NodeCalls> earlier = ErrorShares.visits(nodes, BASELINE).toList();
+        double after = refusedShare(now);
+        double before = refusedShare(earlier);
+        boolean more = after == 1;
+        if (Math.max(before, after) < 1
+                || Math.min(before, after) > 0.5
+                || Math.min(now.size(), earlier.size()) < MIN_REQUESTS) {
+            return Optional.empty();
+        }
+        double harm = now.getFirst().mayHarm() ? ErrorChange.FAILURE : ErrorChange.HANDLED;
+        return Optional.of(
+                new Difference(
+                        more ? Difference.Kind.ERRORS : Difference.Kind.FEWER_ERRORS,
+                        nodes.members(),
+                        nodes.service(),
+                        ReportNumbers.percent(before)
+                                + " → "
+                                + ReportNumbers.percent(after)
+                                + " refused",
+                        before,
+                        after,
+                        0,
+                        more ? harm : Difference.HARMLESS,
+                        NodeCalls.typical(now)));
+    }
+
+    private static double refusedShare(List<NodeCalls> visits) {
+        return visits.stream()
+                .mapToDouble(
+                        one -> one.isOrigin() && one.calls().getRefused() == one.count() ? 1 : 0)
+                .average()
+                .orElse(0);
+    }
+
+    /**
+     * Returns that a route has no requests any more, while its service refuses more requests with
+     * its method. Those to a route that is gone, or refused before routing, lose the route's name.
+     */
+    static Optional<Difference> lostRoute(CallNode route, ComparedSamples sides) {
+        if (!route.isRoot() || !route.allVisits(CURRENT).isEmpty()) {
+            return Optional.empty();
+        }
+        List<NodeCalls> now = withoutRoute(sides.now(), route.operation());
+        int before = withoutRoute(sides.before(), route.operation()).size();
+        if (now.size() < before + MIN_REQUESTS) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Difference(
+                        Difference.Kind.ERRORS,
+                        List.of(route),
+                        route.operation().service(),
+                        "%d → 0 requests, while %d → %d were refused without a route"
+                                .formatted(route.allVisits(BASELINE).size(), before, now.size()),
+                        0,
+                        1,
+                        0,
+                        ErrorChange.FAILURE,
+                        NodeCalls.typical(now)));
+    }
+
+    private static List<NodeCalls> withoutRoute(SampledRequests run, Operation route) {
+        String method = route.name().split(" ", 2)[0];
+        return run.traces().stream()
+                .filter(one -> one.outcome() == Outcome.REFUSED && !one.calls().isEmpty())
+                .map(one -> new NodeCalls(one, one.calls().getFirst()))
+                .filter(one -> one.calls().getServiceName().equals(route.service()))
+                .filter(
+                        one ->
+                                one.error().getLacksRoute()
+                                        ? one.calls().getName().startsWith(method)
+                                        : one.calls().getName().equals(method))
+                .toList();
     }
 
     /**

@@ -30,13 +30,14 @@ import java.util.function.Function;
  */
 public final class RunSearch {
 
-    /** With requests in this many traces, a server is not a developer's. */
+    /** A range with more traces is searched only if the filter has few requests. */
+    private static final int LARGE_RANGE_TRACES = 10_000;
+
+    /** The traces of one search, and the most requests that a filter may have in a large range. */
     private static final int MAX_TRACES = 1000;
 
-    /**
-     * In a range with more traces, listing a filter's matches costs far more than counting them.
-     */
-    private static final int LARGE_RANGE_TRACES = 10_000;
+    /** Enough searches for any range that is not large, whose size is only estimated. */
+    private static final int MAX_PAGES = 2 * LARGE_RANGE_TRACES / MAX_TRACES;
 
     /** In such a range, a filter that matches more spans is taken to exceed {@link #MAX_TRACES}. */
     private static final int MAX_SPANS = 50_000;
@@ -53,7 +54,10 @@ public final class RunSearch {
                     + " resource.process.pid)";
 
     private static final Runs.Report TOO_MANY =
-            new Runs.Report(null, "The time range has too many traces to look for runs.");
+            new Runs.Report(
+                    null,
+                    "The time range has too many traces to look for runs: shorten it, or select one"
+                        + " service.");
     private static final Runs.Report NONE =
             new Runs.Report(null, "The time range has no two runs of a service.");
 
@@ -109,12 +113,12 @@ public final class RunSearch {
     }
 
     private Runs.Report find() throws InterruptedException {
-        if (isBusy() || !list(ENTRIES, run -> run.requests)) {
+        if (isBusy() || !list(ENTRIES, MAX_PAGES, run -> run.requests)) {
             return TOO_MANY;
         }
         // A frequent job alone can exceed the limit, so each kind of trace has a list of its own.
-        boolean hasAllJobs = list(OTHER_ROOTS + " && kind != client", run -> run.jobs);
-        list(OTHER_ROOTS + " && kind = client", run -> run.background);
+        boolean hasAllJobs = list(OTHER_ROOTS + " && kind != client", 1, run -> run.jobs);
+        list(OTHER_ROOTS + " && kind = client", 1, run -> run.background);
         List<Restart> restarts = new ArrayList<>();
         byServiceAndProcess
                 .rowMap()
@@ -143,9 +147,10 @@ public final class RunSearch {
         }
         long end = filter.endSeconds();
         DiagnosisFilter newest = filter.during(end - filter.seconds() / PROBE_DIVISOR, end);
-        return (traces > LARGE_RANGE_TRACES
-                        && (hasManyRequests(newest) || count(filter, "sample=true") > MAX_SPANS))
-                || hasManyRequests(filter);
+        return traces > LARGE_RANGE_TRACES
+                && (hasManyRequests(newest)
+                        || count(filter, "sample=true") > MAX_SPANS
+                        || hasManyRequests(filter));
     }
 
     private boolean hasManyRequests(DiagnosisFilter time) throws InterruptedException {
@@ -173,9 +178,24 @@ public final class RunSearch {
     }
 
     /** Adds the newest traces with such spans to their runs, and returns whether these were all. */
-    private boolean list(String condition, Function<Run, LongSummaryStatistics> times)
+    private boolean list(String condition, int pages, Function<Run, LongSummaryStatistics> times)
             throws InterruptedException {
-        List<TraceMatch> traces = session.search(spans(condition, BY_PROCESS), MAX_TRACES);
+        DiagnosisFilter spans = spans(condition, BY_PROCESS);
+        long end = filter.endSeconds();
+        for (int page = 0; page < pages && end >= filter.startSeconds(); page++) {
+            List<TraceMatch> traces =
+                    session.search(spans.during(filter.startSeconds(), end), MAX_TRACES);
+            add(traces, times);
+            if (traces.size() < MAX_TRACES) {
+                return true;
+            }
+            // The oldest second is listed again, unless it fills a page by itself.
+            end = Math.min(end - 1, TimeUnit.NANOSECONDS.toSeconds(traces.getLast().startNanos()));
+        }
+        return end < filter.startSeconds();
+    }
+
+    private void add(List<TraceMatch> traces, Function<Run, LongSummaryStatistics> times) {
         for (TraceMatch trace : traces) {
             // The sides of a comparison are whole traces, so the span's own start does not count.
             long second = TimeUnit.NANOSECONDS.toSeconds(trace.startNanos());
@@ -186,7 +206,6 @@ public final class RunSearch {
                                     times.apply(runOf(span))
                                             .accept(Math.max(filter.startSeconds(), second)));
         }
-        return traces.size() < MAX_TRACES;
     }
 
     private Run runOf(SpanMatch span) {

@@ -6,6 +6,7 @@ import static io.tempo.querier.diagnosis.changes.CallNode.Side.CURRENT;
 import com.google.common.collect.Iterables;
 import com.google.common.primitives.Doubles;
 
+import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.statistics.RankSumStatistic;
 import io.tempo.querier.diagnosis.statistics.RatioScore;
 import io.tempo.querier.facts.ReportNumbers;
@@ -60,6 +61,9 @@ final class TimeChange {
 
     /** A process that has just started is slower by less than this, after its first request. */
     static final double WARM_UP_MILLIS = 100;
+
+    /** The same for a call to a database or another host, which runs little of its own code. */
+    private static final double CALL_WARM_UP_MILLIS = 30;
 
     private final OperationNodes nodes;
     private final Measure measure;
@@ -132,8 +136,16 @@ final class TimeChange {
 
     private static boolean areAllSlow(Times times, CallNode.Side slow) {
         double usual = slow == CURRENT ? times.usual : ReportNumbers.median(times.current);
-        return Doubles.min(slow == CURRENT ? times.current : times.baseline)
-                > Math.max(SLOW_FACTOR * usual, usual + WARM_UP_MILLIS);
+        double fastest = Doubles.min(slow == CURRENT ? times.current : times.baseline);
+        return isFarSlower(times.node, fastest, usual);
+    }
+
+    /** Returns whether a duration is longer than a restart explains. */
+    static boolean isFarSlower(CallNode node, double millis, double usual) {
+        Operation operation = node.operation();
+        boolean isRemote = !operation.peer().isEmpty() && !operation.isEdge();
+        double warmUp = isRemote ? CALL_WARM_UP_MILLIS : WARM_UP_MILLIS;
+        return millis > Math.max(SLOW_FACTOR * usual, usual + warmUp);
     }
 
     private static Optional<Difference> find(
