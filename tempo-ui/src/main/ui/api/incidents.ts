@@ -6,11 +6,14 @@ import { sharing } from './settled';
 
 /** One fault, and the harm that it did. */
 export interface Incident {
+  /** Set by the page of an incident that stands out only in the traces of this query. */
+  filter?: string;
   id: string;
   /** `failing` if most calls have failed for as long as the server has looked back. */
   kind: 'errors' | 'failing' | 'slower' | 'more_calls' | 'fewer_calls';
   /** Minor incidents are not sent as alerts by default. */
   severity: 'critical' | 'warning' | 'minor';
+  environment: string;
   service: string;
   operation: string;
   /** The cause, the requests that were hit, and one figure, each in words. */
@@ -33,8 +36,8 @@ export interface Incident {
   affectedQuery: string;
   /** Only with the parameter `chart`. */
   chart?: IncidentChart;
-  /** `group` is the id of a group of errors. */
-  cause: { group: string; exceptionType: string; message: string } | null;
+  /** `groups` are the ids of its groups of errors, the main one first. */
+  cause: { groups: string[]; exceptionType: string; message: string } | null;
   /** One of the affected spans. */
   example: Example | null;
   /** The version of the affected spans, if that was new. */

@@ -106,7 +106,7 @@ function Exception({
   return (
     <section class="exception">
       {impact && impact.parts.length > 0 && <Parts groups={impact.parts} view={view} />}
-      {group && !(message && shown?.text.startsWith(message)) && (
+      {group && !impact?.parts.length && !(message && shown?.text.startsWith(message)) && (
         <p class="full-message">
           <LongText text={message || 'No message'} />
         </p>

@@ -2,6 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 
 import { errorGroupsOf, type ErrorGroups } from '../../api/errors';
 import { settled } from '../../api/settled';
+import { AllClear } from '../../parts/AllClear';
 import { about, count } from '../../parts/format';
 import { Loading, Warnings } from '../../parts/Parts';
 import { QueryBar } from '../../query/QueryBar';
@@ -46,10 +47,12 @@ export function Errors() {
         </>
       )}
       {value?.groups.length === 0 && !running && (
-        <div class="nothing">
-          <h1>No errors in this time</h1>
-          <p>No span of the traces that match has failed, was refused or was cancelled.</p>
-        </div>
+        <AllClear
+          title="No errors in this time"
+          text="No span of the traces that match has failed, was refused or was cancelled."
+          query={value.query}
+          range={value.range}
+        />
       )}
     </>
   );

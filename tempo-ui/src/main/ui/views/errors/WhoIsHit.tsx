@@ -11,7 +11,8 @@ import { spansOf } from './groupQuery';
 
 /** A value that is more frequent by this share is worth a card, even in too few requests to rule out chance. */
 const CLEAR_EXCESS = 0.5;
-
+/** The server lists so many. */
+const MESSAGES = 5;
 function hasCard({ role, distinctive, values }: Impact['fields'][number]): boolean {
   return (
     role === 'tenant' ||
@@ -34,6 +35,7 @@ export function WhoIsHit({ impact, view }: { impact: Impact; view: View }) {
   const keys = impact.fields.map(({ key, values }) => JSON.stringify([key, values.map(({ value }) => value)]));
   const cards = impact.fields.filter((field, i) => hasCard(field) && keys.indexOf(keys[i]!) === i);
   const isSampled = group.examinedTraces < group.requests;
+  const unlisted = group.messages.reduce((rest, { count: times }) => rest - times, group.requests);
   const narrowed = (text: string, q: string) => linkTo({ ...spans, label: `${spans.label}, ${text}`, q });
   return (
     <div class="impact">
@@ -83,13 +85,16 @@ export function WhoIsHit({ impact, view }: { impact: Impact; view: View }) {
       <p class="hint more-differences">
         <a href={linkTo({ p: 'changes', against: 'rest', ...spans })}>What else differs</a>
       </p>
-      {group.messages.length > 1 && (
+      {group.messages.length > 1 && impact.parts.length === 0 && (
         <ul class="messages" aria-label="The most frequent messages">
           {group.messages.map(({ text, count: times }) => (
             <li>
               <b>{`${about(isSampled, times.toLocaleString('en'))} ×`}</b> {visible(text)}
             </li>
           ))}
+          {group.messages.length >= MESSAGES && unlisted > 0 && (
+            <li>{`and ${about(isSampled || group.estimated, count(unlisted, 'request'))} with other messages`}</li>
+          )}
         </ul>
       )}
     </div>

@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 
+import { ApiError } from '../../api/client';
 import { askDiagnosis } from '../../api/diagnosis';
 import { incidentsOf, type Incident, type Incidents } from '../../api/incidents';
 import { visible } from '../../api/values';
@@ -22,8 +23,23 @@ const WATCHED_MILLIS = 15 * 60_000;
 /** An alert fires for up to so long. */
 const DAY_MILLIS = 24 * 3_600_000;
 
-function incidentWithId(id: string, q: string, signal: AbortSignal): Promise<Incidents> {
-  return askDiagnosis(`api/incidents/${encodeURIComponent(id)}`, { q, attributes: 'false', chart: 'true' }, signal);
+/** The whole incident. The query that listed it applies only if it does not stand out among all traces. */
+async function incidentWithId(id: string, filter: string, signal: AbortSignal): Promise<Incidents> {
+  const ask = (q: string) =>
+    askDiagnosis<Incidents>(
+      `api/incidents/${encodeURIComponent(id)}`,
+      { q, attributes: 'false', chart: 'true' },
+      signal,
+    );
+  try {
+    return await ask('');
+  } catch (failure) {
+    if (!filter || !(failure instanceof ApiError) || failure.status !== 404) {
+      throw failure;
+    }
+    const found = await ask(filter);
+    return { ...found, incidents: found.incidents.map((one) => ({ ...one, filter })) };
+  }
 }
 
 function isWatched({ ongoing, endUnixMs }: Incident): boolean {
@@ -112,7 +128,7 @@ function Recurrence({ incident, view }: { incident: Incident; view: View }) {
   const { value } = useAnswer(
     (signal) => {
       const end = Math.ceil(Date.now() / 1000);
-      return incidentsOf(stagesOf(view.q ?? '').spans, { start: end - WATCHED_MILLIS / 1000, end }, signal);
+      return incidentsOf(incident.filter ?? '', { start: end - WATCHED_MILLIS / 1000, end }, signal);
     },
     [incident],
     { inBackground: true },

@@ -34,6 +34,11 @@ export function Summary({ incident, children }: { incident: Incident; children: 
       </h2>
       <p class="hint">{visible(factsOf(incident).join(' · '))}</p>
       {children}
+      {incident.filter && (
+        <p class="note">
+          This incident stands out only in the traces of <code>{visible(incident.filter)}</code>, and counts only these.
+        </p>
+      )}
       <p>{visible(`${incident.harm} · ${figureOf(incident)}`)}</p>
       {incident.consequences.map((text) => (
         <p class="hint">{visible(text)}</p>
@@ -66,12 +71,21 @@ export function Figure({ incident: { chart, cause, affectedQuery, service, relea
   );
 }
 
-export function RootCause({ incident: { cause, example }, range }: { incident: Incident; range: Range }) {
+export function RootCause({ incident, range }: { incident: Incident; range: Range }) {
+  const { cause, example, filter, environment, title, affectedQuery } = incident;
+  // The groups also have errors of other traces, and of other environments if the title names one.
+  const query = filter || title.startsWith(`[${environment}]`) ? affectedQuery : '';
   const during = { start: String(range.start), end: String(range.end) };
   return (
     cause && (
       <section class="open-incident" aria-label="Root cause">
-        <ErrorDetails id={cause.group} example={example ?? undefined} query="" range={range} view={during} />
+        <ErrorDetails
+          id={cause.groups.join()}
+          example={example ?? undefined}
+          query={query}
+          range={range}
+          view={during}
+        />
       </section>
     )
   );

@@ -2,6 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 
 import { incidentsOf, type Incident } from '../../api/incidents';
 import { settled } from '../../api/settled';
+import { AllClear } from '../../parts/AllClear';
 import { count } from '../../parts/format';
 import { CoarseIncidents, IncidentCard } from '../../parts/IncidentCard';
 import { Loading, Warnings } from '../../parts/Parts';
@@ -23,7 +24,10 @@ export function Incidents() {
 function AllIncidents({ view }: { view: View }) {
   const [again, setAgain] = useState(0);
   const { value, failure, running } = useAnswer(
-    async (signal) => incidentsOf(stagesOf(view.q ?? '').spans, await settled(rangeOf(view)), signal),
+    async (signal) => {
+      const [query, range] = [stagesOf(view.q ?? '').spans, await settled(rangeOf(view))];
+      return { query, range, ...(await incidentsOf(query, range, signal)) };
+    },
     [view.since, view.start, view.end, again, useTicks()],
     { key: ['incidents', view.q] },
   );
@@ -51,10 +55,12 @@ function AllIncidents({ view }: { view: View }) {
         </div>
       )}
       {value && all.length === 0 && !running && (
-        <div class="nothing">
-          <h1>No incidents in this time</h1>
-          <p>No route has failed, slowed down or fallen silent, compared with the time before.</p>
-        </div>
+        <AllClear
+          title="No incidents in this time"
+          text="No route has failed, slowed down or fallen silent, compared with the time before."
+          query={value.query}
+          range={value.range}
+        />
       )}
     </>
   );

@@ -30,14 +30,14 @@ interface Example {
   annotations: Annotations | undefined;
 }
 
-/** Downloads the report of an incident that has its chart. Rejects if a trace cannot be read. */
+/** Downloads the report of an incident that has its chart. Rejects if a part of it cannot be loaded. */
 export async function saveReport(
   incident: Incident,
   range: Range,
   warnings: string[],
   signal: AbortSignal,
 ): Promise<void> {
-  const { traces = [] } = await newestTraces(incident, range, signal);
+  const { traces = [], message } = await newestTraces(incident, range, signal);
   const read = await Promise.all(exampleIds(incident, traces).map((id) => exampleOf(id, signal)));
   const examples = read.filter(({ open }) => open.trace.count > 0);
   const end = incident.ongoing ? 'still ongoing' : `until ${utc(incident.endUnixMs)}`;
@@ -50,7 +50,7 @@ export async function saveReport(
           <p class="hint">{`From ${utc(incident.startUnixMs)}, ${end}. Saved ${utc(Date.now())}. Time zone of the other times: ${zoneName()}.`}</p>
         </Summary>
       </header>
-      <Warnings texts={warnings} />
+      <Warnings texts={message ? [...warnings, message] : warnings} />
       <Figure incident={incident} />
       {incident.cause && <h3>Root cause and impact</h3>}
       <RootCause incident={incident} range={range} />

@@ -9,7 +9,7 @@ const CONTROLS = 'button:not(.fold), .reader, .more-differences, dt:has(+ .examp
 
 /**
  * Renders views out of sight, and returns them as an HTML file without scripts or links. The browser serializes the
- * elements, so text stays text.
+ * elements, so text stays text. Rejects if a view has failed to load.
  */
 export async function staticPage(title: string, content: VNode, signal: AbortSignal): Promise<Blob> {
   const style = await styleSheet(signal);
@@ -23,6 +23,10 @@ export async function staticPage(title: string, content: VNode, signal: AbortSig
       stage.querySelectorAll('details').forEach((fold) => (fold.open = true));
       await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MILLIS));
       signal.throwIfAborted();
+    }
+    const problem = stage.querySelector('.problem');
+    if (problem) {
+      throw new Error(problem.firstChild!.textContent!);
     }
     freeze(stage);
     return new Blob(

@@ -21,7 +21,7 @@ import java.time.Instant;
         description = {
             "Shows which operations got slower, fail more, or are called more or less often.",
             "Without a baseline, it compares the last two runs of a service that was restarted in"
-                + " the time range, or else the range with the time before."
+                    + " the time range, or else the range with the time before."
         })
 final class ChangesCommand extends SelectionCommand {
 

@@ -67,6 +67,10 @@ final class IncidentsCommand extends SelectionCommand {
                     cause.path("exceptionType").asText() + " " + cause.path("message").asText();
             lines.add(
                     "cause: %s (group %s)".formatted(error.strip(), cause.path("group").asText()));
+            List<String> groups = cause.path("groups").valueStream().map(JsonNode::asText).toList();
+            if (groups.size() > 1) {
+                lines.add("all its groups: " + String.join(",", groups));
+            }
         }
         incident.path("shared")
                 .forEach(field -> lines.add(ChangesText.share(field, "other calls")));

@@ -57,7 +57,7 @@ public final class RunSearch {
             new Runs.Report(
                     null,
                     "The time range has too many traces to look for runs: shorten it, or select one"
-                        + " service.");
+                            + " service.");
     private static final Runs.Report NONE =
             new Runs.Report(null, "The time range has no two runs of a service.");
 

@@ -173,6 +173,15 @@ public final class ErrorGroups {
                                 sum.parts().stream().map(all::describe).toList()));
     }
 
+    /** Returns the distinct ids of groups, as many as fit into a URL. */
+    public static List<String> idsOf(ErrorReport.Group first, List<ErrorReport.Group> others) {
+        return Stream.concat(Stream.of(first), others.stream())
+                .map(ErrorReport.Group::id)
+                .distinct()
+                .limit(MAX_GROUPS)
+                .toList();
+    }
+
     /** Returns TraceQL for the spans of some groups, of which at least one must exist. */
     public String queryOf(List<String> ids) {
         return filteredTraces.filter().spans(ErrorGroup.sumOf(withIds(ids)).filter()).query();

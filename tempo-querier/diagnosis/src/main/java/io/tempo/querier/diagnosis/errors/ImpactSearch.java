@@ -168,11 +168,15 @@ final class ImpactSearch {
         if (group.roots().size() == 1) {
             return ", all " + root.operation();
         }
+        boolean isAmbiguous =
+                group.roots().stream()
+                        .skip(1)
+                        .anyMatch(one -> one.operation().equals(root.operation()));
         return areCounted
                 ? ", "
                         + ReportNumbers.percent(
                                 (double) root.requests() / (double) group.requests())
-                        + " "
+                        + (isAmbiguous ? " " + root.service() + " " : " ")
                         + root.operation()
                 : ", at least " + (group.roots().size() + group.omittedRoots()) + " operations";
     }

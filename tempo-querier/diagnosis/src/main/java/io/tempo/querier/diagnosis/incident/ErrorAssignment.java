@@ -46,9 +46,7 @@ final class ErrorAssignment {
     private final ErrorGroups groups;
     private final List<CountedError> errors;
     private final ErrorClaims claims;
-
-    /** Null until {@link #claimed} is called. */
-    private Map<String, Claim> claimed;
+    private final Map<String, Claim> claimed;
 
     /** Counts the errors of {@code traces}, which must be those in the time of the incident. */
     ErrorAssignment(RatedIncident rated, FilteredTraces traces) throws InterruptedException {
@@ -57,6 +55,7 @@ final class ErrorAssignment {
         groups = ErrorGroups.of(traces);
         errors = groups.errors();
         claims = new ErrorClaims(rated.detected(), errors, traces.filter());
+        claimed = claims.all();
     }
 
     /** See {@link ErrorClaims#isConfirmed}. */
@@ -66,32 +65,29 @@ final class ErrorAssignment {
 
     /** See {@link ErrorClaims#areUncertain}. */
     boolean isUncertain() {
-        return claims.areUncertain(claimed(), rated.rivals());
+        return claims.areUncertain(claimed, rated.rivals());
     }
 
-    private Map<String, Claim> claimed() {
-        if (claimed == null) {
-            claimed = claims.all();
-        }
-        return claimed;
+    String queryOf(List<String> groupIds) {
+        return groups.queryOf(groupIds);
     }
 
     /** Returns the groups that the incident claims, even if they count in a rival. */
     List<ErrorReport.Group> claimedGroups() {
-        return groups.groupsOf(claimed()::containsKey);
+        return groups.groupsOf(claimed::containsKey);
     }
 
     /** Returns the groups that show that the fault is real, whichever incident they belong to. */
     List<ErrorReport.Group> evidence() {
         Set<String> ids = claims.evidence();
-        return groups.groupsOf(id -> ids.contains(id) || claimed().containsKey(id));
+        return groups.groupsOf(id -> ids.contains(id) || claimed.containsKey(id));
     }
 
     /** Returns those of the {@link #claimedGroups} that show one anomaly, the worst first. */
     List<ErrorReport.Group> groupsOf(Anomaly anomaly) {
         Set<String> ids =
                 claims.errorsOf(anomaly).stream().map(CountedError::id).collect(Collectors.toSet());
-        return groups.groupsOf(id -> ids.contains(id) && claimed().containsKey(id));
+        return groups.groupsOf(id -> ids.contains(id) && claimed.containsKey(id));
     }
 
     /**
@@ -118,7 +114,7 @@ final class ErrorAssignment {
         }
         List<ErrorReport.Group> own = new ArrayList<>();
         for (long start : bounds.headSet(end)) {
-            Set<String> ids = new HashSet<>(claimed().keySet());
+            Set<String> ids = new HashSet<>(claimed.keySet());
             losses.stream()
                     .filter(loss -> loss.start <= start && start < loss.end)
                     .forEach(loss -> ids.removeAll(loss.errors));
@@ -140,7 +136,7 @@ final class ErrorAssignment {
         return Maps.filterEntries(
                         new ErrorClaims(rival, errors, traces.filter()).all(),
                         theirs -> {
-                            Claim own = claimed().get(theirs.getKey());
+                            Claim own = claimed.get(theirs.getKey());
                             return own != null
                                     && (theirs.getValue() == own
                                             ? winsTies

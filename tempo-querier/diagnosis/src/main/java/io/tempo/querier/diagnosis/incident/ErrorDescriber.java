@@ -5,6 +5,7 @@ import com.google.common.collect.Iterables;
 import io.tempo.core.tasks.Checkpoint;
 import io.tempo.querier.diagnosis.changes.BadCalls;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
+import io.tempo.querier.diagnosis.errors.ErrorGroups;
 import io.tempo.querier.diagnosis.errors.ErrorReport;
 import io.tempo.querier.diagnosis.incident.series.CallGraph;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
@@ -61,6 +62,7 @@ final class ErrorDescriber {
                 Iterables.getFirst(assignment().groupsOf(cause), shown.getFirst());
         List<ErrorReport.Group> own = assignment().ownGroups();
         Findings.Requests affected = requestsOf(own, shown, cause);
+        List<String> ids = ErrorGroups.idsOf(first, own);
         String message = messages.apply(first.message());
         Optional<DelayAnomaly> delay = delayBehind(first);
         return Optional.of(
@@ -71,8 +73,8 @@ final class ErrorDescriber {
                         delay.map(this::timeoutTitle)
                                 .orElseGet(() -> wording.errors(cause, first, message)),
                         harmOf(own, affected, cause),
-                        new IncidentReport.Cause(first.id(), first.exceptionType(), message),
-                        spansOf(first, cause, withAttributes),
+                        new IncidentReport.Cause(first.id(), first.exceptionType(), message, ids),
+                        spansOf(first, assignment().queryOf(ids), cause, withAttributes),
                         affected));
     }
 
@@ -131,14 +133,14 @@ final class ErrorDescriber {
     }
 
     private Findings.Spans spansOf(
-            ErrorReport.Group group, ErrorAnomaly cause, boolean withAttributes)
+            ErrorReport.Group group, String affected, ErrorAnomaly cause, boolean withAttributes)
             throws InterruptedException {
         ErrorReport.Example first = group.examples().getFirst();
         ChangeReport.Example example = new ChangeReport.Example(first.traceID(), first.spanID());
         return new Findings.Spans(
                 group.operation(),
                 group.query(),
-                group.query(),
+                affected,
                 example,
                 withAttributes
                         ? BadCalls.failed(cause.subject().service(), group.operation())

@@ -125,8 +125,9 @@ public record IncidentReport(
      * The error behind an incident.
      *
      * @param group the id of the error's group in {@code /api/errors}
+     * @param groups the ids of all groups of the incident, beginning with that one
      */
-    public record Cause(String group, String exceptionType, String message) {}
+    public record Cause(String group, String exceptionType, String message, List<String> groups) {}
 
     /**
      * A newly deployed version, with the version that ran just before it and the time of its first

@@ -258,12 +258,8 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
             names.add("others");
         }
         String last = names.isEmpty() ? "" : names.removeLast();
-        String where =
-                last.isEmpty()
-                        ? ""
-                        : " in "
-                                + (names.isEmpty() ? "" : String.join(", ", names) + " and ")
-                                + last;
+        String others = names.isEmpty() ? "" : String.join(", ", names) + " and ";
+        String where = last.isEmpty() ? "" : " in " + others + last;
         return (isEstimate ? "about " : "")
                 + ReportNumbers.count(requests, "request")
                 + " "

@@ -775,6 +775,21 @@ class IncidentProperties {
     }
 
     @Example
+    void anIncidentNamesAllItsGroupsAndItsQueryFindsAllItsRequests() throws Exception {
+        SpanSource source = new SpanSource();
+        for (int minute = 0; minute < 20; minute++) {
+            Call web = server("web", 5);
+            source.add(1200 + 60 * minute, 12, web.failing(minute >= 15 ? "locked" : ""))
+                    .add(1200 + 60 * minute, 8, web.failing(minute >= 15 ? "disk full" : ""));
+        }
+        Incident incident = Iterables.getOnlyElement(inTwentyMinutes(source));
+        assertThat(incident.impact().requests()).isEqualTo(100);
+        DiagnosisFilter affected = DiagnosisFilter.of(incident.affectedQuery(), 1200, 2399);
+        assertThat(source.<List<?>>ask(session -> session.search(affected, 999))).hasSize(100);
+        assertThat(incident.cause().groups()).hasSize(2).startsWith(incident.cause().group());
+    }
+
+    @Example
     void theIdOfALongIncidentLeadsToItsChartUpToThePresent() throws Exception {
         long start = SpanSource.PRESENT - 10 * HOUR + 210;
         SpanSource source = new SpanSource().inBlocks(_ -> 0);
