@@ -161,6 +161,21 @@ class TwoRunsTest {
         assertThat(findings(before, List.of(PAGE, unknown))).isEmpty();
     }
 
+    @Test
+    void theInstanceIsNoDifferenceBetweenRuns() throws Exception {
+        SpanSource source =
+                new SpanSource()
+                        .add(BEFORE, 30, PAGE.inProcess("a").inVersion("1"))
+                        .add(NOW, 30, server("web", 500).inProcess("b").inVersion("2"));
+        DiagnosisFilter all = DiagnosisFilter.of("", BEFORE, NOW + 99);
+        ChangeReport report =
+                source.ask(
+                        session -> Changes.betweenLastRuns(session, all, all).report(true, false));
+        assertThat(report.attributes())
+                .isNotEmpty()
+                .allMatch(field -> field.key().endsWith("service.version"));
+    }
+
     private static Call select(String table, double millis) {
         return client("web", millis)
                 .with("db.system", "h2")

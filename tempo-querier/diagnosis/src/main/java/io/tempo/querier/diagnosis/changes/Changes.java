@@ -242,7 +242,12 @@ public final class Changes {
                         .map(node -> node.root().operation())
                         .toList();
         List<ErrorImpact.Field> attributes =
-                withAttributes ? DifferingAttributes.of(sides, findings, roots) : List.of();
+                new ArrayList<>(
+                        withAttributes
+                                ? DifferingAttributes.of(sides, findings, roots)
+                                : List.of());
+        // Two runs are two instances by definition.
+        attributes.removeIf(field -> ofRuns && field.key().endsWith(".service.instance.id"));
         List<OperationValues> values =
                 withValues
                         ? OperationValues.of(

@@ -131,6 +131,10 @@ final class ImpactSearch {
                 (group.estimated() ? "about " : "")
                         + ReportNumbers.count(group.requests(), "request")
                         + rootsOf(group, this.group.knowsAllRoots()));
+        // An incident counts only these.
+        if (group.failed() > 0 && group.failed() < group.requests()) {
+            parts.add(group.failed() + " of them failed");
+        }
         fields.stream()
                 .filter(ErrorImpact.Field::distinctive)
                 .map(ImpactSearch::text)

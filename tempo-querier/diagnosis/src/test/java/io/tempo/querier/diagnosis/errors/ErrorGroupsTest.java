@@ -425,6 +425,15 @@ class ErrorGroupsTest {
     }
 
     @Test
+    void impactSaysHowManyOfItsRequestsFailedUnlessAllDid() throws Exception {
+        Call miss = client("web", 1).failing("miss");
+        source.add(1000, 3, server("web", 5, miss).failing("500"));
+        assertThat(impact().text()).isEqualTo("3 requests, all serve");
+        source.add(1000, 4, server("web", 5, miss).ok());
+        assertThat(impact().text()).isEqualTo("7 requests, all serve; 3 of them failed");
+    }
+
+    @Test
     void aGroupCountsTheRootsThatItLeavesOut() throws Exception {
         for (char name = 'a'; name < 'h'; name++) {
             Call failed = server("stock", 1).failing("down");
