@@ -178,7 +178,7 @@ class RequestsTest {
         open(browser, "errors");
         browser.see(".summary b", "1 request failed");
         browser.click(".error-groups h2 button", "");
-        browser.see(".error-details", "no stack trace");
+        browser.see(".error-details", "No stack trace was found");
         browser.click(".examples a", "");
         assertThat(browser.see("main > .cause", "nil map").getText()).contains("Root cause");
         browser.see(".error-chain", "HTTP 502");

@@ -117,8 +117,8 @@ class SymptomToCauseTest {
                 """);
         browser.see(".stack .thrown:first-of-type .title", "PSQLException");
         browser.see(".impact .verdict", "all POST /checkout; tenant.id globex 100%");
-        assertThat(browser.see(".impact .differences", "globex").getText())
-                .doesNotContain("user.id");
+        browser.see(".impact " + FIRST_CARD, "globex");
+        browser.see(".impact .differences", "user.id");
         read("*What else differs* finds the input: `qty=0`.");
         browser.click(".impact a", "What else differs");
         browser.see(".query .chip", "SQLIntegrityConstraintViolationException");

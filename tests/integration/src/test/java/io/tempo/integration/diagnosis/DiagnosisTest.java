@@ -289,6 +289,13 @@ class DiagnosisTest {
                 client.json("/api/errors/" + group + "?" + minutes(25, 17)).path("text").asText();
         assertThat(command("errors")).contains(group, "payment POST to bank.example");
         assertThat(command("errors", "--group", group)).contains(hit);
+        String both =
+                group
+                        + ","
+                        + client.json("/api/errors?" + minutes(25, 17)).at("/groups/1/id").asText();
+        assertThat(tool("get-errors", "group_id", both).path("parts")).hasSize(2);
+        assertThat(command("errors", "--group", both))
+                .containsPattern("(?s)\\d x .*\\d x .*tenant.id: \\w+, ");
         assertThat(tool("get-errors").at("/groups/0/id").asText()).isEqualTo(group);
         assertThat(tool("get-errors").at("/groups/0/stackTrace").asText())
                 .contains("BankClient.charge");

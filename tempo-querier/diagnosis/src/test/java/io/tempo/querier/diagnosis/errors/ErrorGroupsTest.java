@@ -185,7 +185,10 @@ class ErrorGroupsTest {
         source.add(1000, 5, server("web", 5).failing("disk full").sampled());
         fail(2, "disk full");
         assertThat(report().failedRequests()).isEqualTo(42);
-        assertThat(report().warnings()).singleElement().asString().contains("trace state");
+        assertThat(report().warnings())
+                .singleElement()
+                .asString()
+                .contains("sampled before they were stored");
     }
 
     @Test
