@@ -1,6 +1,7 @@
 package io.tempo.querier.diagnosis.errors;
 
 import io.tempo.core.otlp.KeyValues;
+import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.search.SpanMatch;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.WeightedTrace;
@@ -38,7 +39,7 @@ final class StackTraces {
         DiagnosisFilter spans =
                 time.everything().spans(group.filter(), " | select(event." + KEY + ")");
         Map<List<String>, StackTrace> byFrames = new LinkedHashMap<>();
-        for (WeightedTrace trace : failing.first(TRACES).search(spans, SPANS_PER_TRACE)) {
+        for (WeightedTrace trace : search(failing, spans)) {
             trace.trace().spanSets().stream()
                     .flatMap(set -> set.spans().stream())
                     .map(span -> stackTraceOf(trace, span))
@@ -49,6 +50,19 @@ final class StackTraces {
         return byFrames.values().stream()
                 .sorted(Comparator.comparingInt(one -> -one.traces()))
                 .toList();
+    }
+
+    /** Reads fewer traces if their stack traces exceed the memory limit of a search. */
+    private static List<WeightedTrace> search(
+            AttributeSampler.Picked failing, DiagnosisFilter spans) throws InterruptedException {
+        for (int traces = TRACES; traces > 0; traces /= 5) {
+            try {
+                return failing.first(traces).search(spans, SPANS_PER_TRACE);
+            } catch (AnswerTooLargeException _) {
+                // The next round reads fewer.
+            }
+        }
+        return List.of();
     }
 
     private static StackTrace stackTraceOf(WeightedTrace trace, SpanMatch span) {

@@ -462,4 +462,11 @@ class ErrorGroupsTest {
         String query = "{ trace:id = `%s` && event.exception.stacktrace =~ `(?s).*Cart.*` }";
         assertThat(source.count(query.formatted(found.getLast().traceID()))).isOne();
     }
+
+    @Test
+    void stackTracesBeyondTheMemoryLimitComeFromASmallerSample() throws Exception {
+        String stack = "Overflow: deep" + "\n\tat shop.Tree.walk(Tree.java:1)".repeat(3000);
+        source.add(1000, 60, throwing("Overflow", "deep", stack)).withAnswerBytes(8 << 20);
+        assertThat(impact().stackTraces()).singleElement().matches(one -> one.text().equals(stack));
+    }
 }
