@@ -78,17 +78,22 @@ final class Disagreements {
 
     private Disagreements() {}
 
-    /** One problem for each setting. It blames the smaller group, or else the newer one. */
+    /** One problem for each setting. It blames the smaller group, or both if they are equal. */
     static List<Problem> of(ClusterView view) {
         List<Problem> problems = new ArrayList<>();
         for (Rule rule : RULES) {
             List<Group> groups = groups(view, rule);
             if (groups.size() > 1 && !isExcused(view, rule, groups)) {
                 Group odd = groups.getLast();
+                List<Instance> smallest =
+                        groups.stream()
+                                .filter(group -> group.instances.size() == odd.instances.size())
+                                .flatMap(group -> group.instances.stream())
+                                .toList();
                 problems.add(
                         new Problem(
                                 "disagreement",
-                                targets(odd.instances),
+                                targets(smallest),
                                 odd.describe("")
                                         + ", but "
                                         + groups.getFirst().describe(odd.setting.getKey())

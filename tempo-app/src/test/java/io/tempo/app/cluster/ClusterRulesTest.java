@@ -733,6 +733,15 @@ class ClusterRulesTest {
     }
 
     @Test
+    void twoInstancesThatDifferAreBothAtFault() {
+        nodes.get("distributor").configure(SHARED);
+        nodes.get("querier").configure(SHARED.replace("topic: spans", "topic: other"));
+        pass(5);
+        assertThat(page().at("/problems/0/components").valueStream().map(JsonNode::asText))
+                .containsExactlyInAnyOrder("distributor", "querier");
+    }
+
+    @Test
     void anInstanceThatReportsNoSettingsIsNotCompared() {
         nodes.get("distributor").configure(SHARED);
         staysHealthy(700);
