@@ -91,11 +91,11 @@ async function copyText(text: string): Promise<void> {
   field.remove();
 }
 
-/** The parts of a page often fail for one reason, which only the first shows. */
+/** The parts of a page often fail for one reason, which only the first shows. The others say what is lacking. */
 function hideRepeatedProblems(): void {
   const seen = new Set<string | undefined>();
   for (const problem of document.querySelectorAll<HTMLElement>('main [data-problem]:not(dialog *)')) {
-    problem.hidden = seen.has(problem.dataset.problem);
+    problem.toggleAttribute('data-repeated', seen.has(problem.dataset.problem));
     seen.add(problem.dataset.problem);
   }
 }
@@ -113,7 +113,8 @@ export function Problem({ failure, part }: { failure: unknown; part?: string }) 
   const text = failure instanceof Error ? failure.message : String(failure);
   return (
     <p class={isOutage(failure) ? 'note problem of-outage' : 'note problem'} role="alert" data-problem={text}>
-      {visible(part ? `${part}: ${text}` : text)}
+      {part && <span class="lacking">{visible(part)}</span>}
+      <span class="reason">{visible(part ? `: ${text}` : text)}</span>
       {error?.type === 'refused-by-proxy' ? (
         // Some proxies refuse an ended session so, and send only a page load to their login.
         <button type="button" onClick={reloadAllTabs}>

@@ -122,7 +122,8 @@ class Request<T> implements Work {
       staleTime: FRESH_MILLIS,
       gcTime: key ? undefined : 0,
       refetchOnMount: !initial,
-      refetchInterval: ({ state }) => !isTooLarge(state.error) && (every?.(state.data?.value) ?? false),
+      refetchInterval: ({ state }) =>
+        state.fetchStatus === 'idle' && !isTooLarge(state.error) && (every?.(state.data?.value) ?? false),
       notifyOnChangeProps: ['data', 'isFetching'],
     });
     const { data, dataUpdatedAt, isStale } = this.observer.getCurrentResult();

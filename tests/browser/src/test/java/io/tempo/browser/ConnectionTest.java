@@ -30,7 +30,7 @@ class ConnectionTest {
     private static final String QUERIES = "\\w+ /(api|tempopb).*";
     private static final String NOTICE = "The server does not respond. This page is as of";
     private static final String SHOWN_PROBLEMS =
-            "arguments[0]([[...document.querySelectorAll('[role=alert], form.note')]"
+            "arguments[0]([[...document.querySelectorAll('.unreachable, .reason')]"
                     + ".filter(one => one.checkVisibility()).length])";
 
     /** Makes cached results stale, but is too short for the range to move on by itself. */

@@ -114,7 +114,7 @@ class FirstScreenTest {
         browser.see(".chart:nth-child(1)", "1,449 in all");
         browser.see(".chart:nth-child(2)", "39 in all");
         browser.see(".chart:nth-child(3) .problem", "Duration: busy");
-        browser.see(".groups .problem", "busy");
+        browser.see(".groups .problem", "No table");
         browser.see("body[data-queries='5']", "");
         browser.run("window.refused = ''");
         browser.click(".chart .problem button", "Try again");
@@ -139,7 +139,7 @@ class FirstScreenTest {
         browser.see(".durations [aria-label^=traces]", "");
         browser.see(".summary", "39 failed of 1,449 requests");
         browser.run("window.fail(new Error('busy'))");
-        browser.see(".overview .problem", "The chart has less detail: The server does not respond");
+        browser.see(".overview .problem", "The chart has less detail: The server did not respond");
         browser.see(".heat", "");
     }
 

@@ -38,8 +38,8 @@ class RestartLoopTest extends WithEmptyServer {
             let [passed, looks] = [0, 0];
             Date.now = () => date + passed;
             performance.now = () => uptime + passed;
-            window.setTimeout = (task, millis) => {
-              if (!(millis >= 2000)) return later(task, millis);
+            window.setInterval = (task, millis) => {
+              if (millis === 4000) return 0; // the probe of the connection
               return looks < 10 ? later(() => { passed += millis; task(); }) : done(reloads);
             };
             window.fetch = (address, options) => {
