@@ -4,6 +4,7 @@ import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.ExitCodes;
 import io.tempo.app.terminal.StandardOutput;
+import io.tempo.core.tls.SystemAuthorities;
 
 import picocli.CommandLine;
 
@@ -54,6 +55,7 @@ public final class Main {
         // Events for recordings of memory, which would start the JVM's flight recorder with each process.
         System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
         forgetNamesSoon();
+        SystemAuthorities.install();
         Logging.quietLibraries();
     }
 

@@ -323,7 +323,7 @@ class ArchitectureTest {
     @Test
     void base64FromTheNetworkAvoidsTheDecoderOfTheJdk() {
         noClasses()
-                .that(not(nameMatching(".*\\.(AzureConnection|PemSource)")))
+                .that(not(nameMatching(".*\\.AzureConnection")))
                 .should()
                 .dependOnClassesThat()
                 .haveFullyQualifiedName("java.util.Base64$Decoder")

@@ -1,6 +1,8 @@
 package io.tempo.core.server;
 
 import com.linecorp.armeria.common.SessionProtocol;
+import com.linecorp.armeria.common.TlsKeyPair;
+import com.linecorp.armeria.common.TlsProvider;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServerListener;
 import com.linecorp.armeria.server.ServerTlsConfig;
@@ -11,16 +13,17 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.tempo.core.config.ListenerTlsConfig;
 import io.tempo.core.config.ReceiversConfig;
-import io.tempo.core.server.ListenerCertificates.Pem;
 import io.tempo.core.tasks.PeriodicTask;
 import io.tempo.core.tls.PemSource;
+import io.tempo.core.tls.RenewablePem;
 import io.tempo.core.tls.TlsCiphers;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * How a listener speaks: in the clear, or TLS alone, with or without certificates of clients.
@@ -33,13 +36,35 @@ public final class ListenerTls {
 
     private static final Duration RELOAD_INTERVAL = Duration.ofSeconds(2);
 
-    private final ListenerCertificates certificates;
+    /** Armeria asks at each new connection, so a renewal takes effect without a restart. */
+    private record Provider(RenewablePem<Certificates> files) implements TlsProvider {
+        @Override
+        public TlsKeyPair keyPair(String hostname) {
+            return files.value().identity();
+        }
+
+        @Override
+        public List<X509Certificate> trustedCertificates(String hostname) {
+            return files.value().authorities();
+        }
+    }
+
+    /** {@code authorities} are those of clients, or null. */
+    private record Certificates(TlsKeyPair identity, List<X509Certificate> authorities) {
+        static Certificates parse(List<PemSource> pem) throws IOException {
+            return new Certificates(
+                    PemSource.identity(pem.get(0), pem.get(1)),
+                    pem.size() > 2 ? pem.get(2).certificates() : null);
+        }
+    }
+
+    private final RenewablePem<Certificates> certificates;
     private final ClientAuth clientAuth;
     private final List<String> ciphers;
     private final List<String> versions;
 
     private ListenerTls(
-            ListenerCertificates certificates,
+            RenewablePem<Certificates> certificates,
             ClientAuth clientAuth,
             List<String> ciphers,
             List<String> versions) {
@@ -71,8 +96,8 @@ public final class ListenerTls {
             }
             return NONE;
         }
-        ListenerCertificates certificates =
-                new ListenerCertificates(() -> read(key, config, clients));
+        RenewablePem<Certificates> certificates =
+                new RenewablePem<>(() -> read(key, config, clients), Certificates::parse);
         String type = config.clientAuthType();
         boolean verified = type.equals("VerifyClientCertIfGiven") || type.startsWith("RequireAndV");
         if (verified && !clients) {
@@ -98,20 +123,17 @@ public final class ListenerTls {
                 TlsCiphers.protocols(minVersion.equals("VersionTLS13")));
     }
 
-    private static Pem read(String key, ListenerTlsConfig config, boolean clients)
+    private static List<PemSource> read(String key, ListenerTlsConfig config, boolean clients)
             throws IOException {
-        return new Pem(
-                PemSource.of(key, "cert", config.cert(), "cert_file", config.certFile()),
-                PemSource.of(key, "key", config.key().value(), "key_file", config.keyFile()),
-                clients
-                        ? Optional.of(
-                                PemSource.of(
-                                        key,
-                                        "client_ca",
-                                        config.clientCa(),
-                                        "client_ca_file",
-                                        config.clientCaFile()))
-                        : Optional.empty());
+        List<PemSource> pem = new ArrayList<>();
+        pem.add(PemSource.of(key, "cert", config.cert(), "cert_file", config.certFile()));
+        pem.add(PemSource.of(key, "key", config.key().value(), "key_file", config.keyFile()));
+        if (clients) {
+            pem.add(
+                    PemSource.of(
+                            key, "client_ca", config.clientCa(), "client_ca_file", config.clientCaFile()));
+        }
+        return pem;
     }
 
     /**
@@ -122,20 +144,20 @@ public final class ListenerTls {
      */
     public static ListenerTls of(String key, ReceiversConfig.Tls config) throws IOException {
         return new ListenerTls(
-                new ListenerCertificates(() -> read(key, config)),
+                new RenewablePem<>(() -> read(key, config), Certificates::parse),
                 config.clientCaFile().isEmpty() ? ClientAuth.NONE : ClientAuth.REQUIRE,
                 TlsCiphers.known(key + ".cipher_suites", config.cipherSuites()),
                 TlsCiphers.protocols(config.minVersion().equals("1.3")));
     }
 
-    private static Pem read(String key, ReceiversConfig.Tls config) throws IOException {
-        String authorities = config.clientCaFile();
-        return new Pem(
-                PemSource.of(key, "cert_pem", config.certPem(), "cert_file", config.certFile()),
-                PemSource.of(key, "key_pem", config.keyPem().value(), "key_file", config.keyFile()),
-                authorities.isEmpty()
-                        ? Optional.empty()
-                        : Optional.of(PemSource.read(key + ".client_ca_file", authorities)));
+    private static List<PemSource> read(String key, ReceiversConfig.Tls config) throws IOException {
+        List<PemSource> pem = new ArrayList<>();
+        pem.add(PemSource.of(key, "cert_pem", config.certPem(), "cert_file", config.certFile()));
+        pem.add(PemSource.of(key, "key_pem", config.keyPem().value(), "key_file", config.keyFile()));
+        if (!config.clientCaFile().isEmpty()) {
+            pem.add(PemSource.read(key + ".client_ca_file", config.clientCaFile()));
+        }
+        return pem;
     }
 
     /** Makes a server listen at an address, in this way. */
@@ -152,7 +174,7 @@ public final class ListenerTls {
                         certificates::reload);
         server.port(address, SessionProtocol.HTTPS)
                 .tlsProvider(
-                        certificates,
+                        new Provider(certificates),
                         ServerTlsConfig.builder()
                                 .clientAuth(clientAuth)
                                 .tlsCustomizer(this::customize)
@@ -169,7 +191,7 @@ public final class ListenerTls {
         if (!ciphers.isEmpty()) {
             context.ciphers(ciphers);
         }
-        if (clientAuth != ClientAuth.NONE && !certificates.verifiesClients()) {
+        if (clientAuth != ClientAuth.NONE && certificates.value().authorities() == null) {
             context.trustManager(InsecureTrustManagerFactory.INSTANCE);
         }
     }

@@ -48,7 +48,7 @@ final class ClientIdentity extends X509ExtendedKeyManager {
 
     @Override
     public String chooseClientAlias(String[] keyTypes, Principal[] issuers, Socket socket) {
-        Aliased newest = files.reload();
+        Aliased newest = files.reloaded();
         String type = newest.pair.certificateChain().getFirst().getPublicKey().getAlgorithm();
         return List.of(keyTypes).contains(type) ? newest.alias : null;
     }

@@ -27,7 +27,7 @@ import javax.net.ssl.X509TrustManager;
  * certificates need no restart. Thread-safe.
  *
  * @param identity the client's certificate and key
- * @param authorities to trust; empty for those that Java trusts
+ * @param authorities to trust; empty for the {@link SystemAuthorities}
  * @param skipVerify whether any certificate of a server is accepted
  * @param serverName that the server's certificate must have; "" for the host's. Callers apply it
  * @param ciphers as Java names them; empty for the defaults
@@ -40,7 +40,7 @@ public record ClientTls(
         List<String> ciphers,
         List<String> protocols) {
 
-    /** Java's authorities, and no certificate of the client. */
+    /** The system's authorities, and no certificate of the client. */
     public static final ClientTls DEFAULT = trusting(Optional.empty());
 
     /** From Tempo's {@code tls_*} keys. */
@@ -86,7 +86,7 @@ public record ClientTls(
                 identity,
                 tls.insecureSkipVerify() || (tls.ca().isEmpty() && tls.caFile().isEmpty())
                         ? Optional.empty()
-                        : Optional.of(new ServerAuthorities(authorities)),
+                        : Optional.of(ServerAuthorities.of(authorities)),
                 tls.insecureSkipVerify(),
                 tls.serverName(),
                 List.of(),
@@ -103,7 +103,7 @@ public record ClientTls(
     /**
      * From a single key that names a file of authorities.
      *
-     * @param file "" for those that Java trusts
+     * @param file "" for the system's
      */
     public static ClientTls trusting(String key, String file) throws IOException {
         return trusting(authorities(key, file, /* skipVerify= */ false));
@@ -134,7 +134,7 @@ public record ClientTls(
             String key, String file, boolean skipVerify) throws IOException {
         return file.isEmpty() || skipVerify
                 ? Optional.empty()
-                : Optional.of(new ServerAuthorities(() -> List.of(PemSource.read(key, file))));
+                : Optional.of(ServerAuthorities.of(() -> List.of(PemSource.read(key, file))));
     }
 
     /** Sets up Armeria's clients. */

@@ -16,15 +16,19 @@ import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
+import java.security.SignatureException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAKey;
+import java.security.spec.MGF1ParameterSpec;
 import java.security.spec.PKCS8EncodedKeySpec;
-import java.util.Base64;
+import java.security.spec.PSSParameterSpec;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Certificates or a key in PEM, given in the configuration as text or as a file.
@@ -35,9 +39,8 @@ public record PemSource(String name, String pem) {
 
     private static final long MAX_BYTES = 1 << 20;
 
-    /** The form of keys that Java reads without help. */
-    private static final Pattern PKCS8 =
-            Pattern.compile("-----BEGIN PRIVATE KEY-----([^-]*)-----END PRIVATE KEY-----");
+    private static final PSSParameterSpec ANY_PSS =
+            new PSSParameterSpec("SHA-256", "MGF1", MGF1ParameterSpec.SHA256, 32, 1);
 
     private static final Pattern CERTIFICATE =
             Pattern.compile("-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----");
@@ -94,48 +97,48 @@ public record PemSource(String name, String pem) {
      */
     public static TlsKeyPair identity(PemSource certificate, PemSource key) throws IOException {
         List<X509Certificate> chain = certificate.certificates();
-        TlsKeyPair pair;
+        PrivateKey parsed;
         try {
-            pair = TlsKeyPair.of(stream(key.pem), certificate.withoutKeys());
+            parsed = TlsKeyPair.of(stream(key.trimmed()), certificate.withoutKeys()).privateKey();
         } catch (IllegalArgumentException | IllegalStateException e) {
             throw new IOException(
                     key.name + " is not a private key in PEM without a passphrase", e);
         }
-        if (!key.isOf(chain.getFirst().getPublicKey())) {
-            throw new IOException(key.name + " is not the key of " + certificate.name);
+        try {
+            return TlsKeyPair.of(matching(parsed, chain.getFirst().getPublicKey()), chain);
+        } catch (GeneralSecurityException e) {
+            throw new IOException(key.name + " is not the key of " + certificate.name, e);
         }
-        return pair;
     }
 
-    /** Whether this is the key's other half; true where that cannot be told here. */
-    private boolean isOf(PublicKey known) {
-        String algorithm =
-                switch (known.getAlgorithm()) {
-                    case "RSA" -> "SHA256withRSA";
-                    case "EC" -> "SHA256withECDSA";
-                    default -> null;
-                };
-        Matcher block = PKCS8.matcher(pem);
-        if (algorithm == null || !block.find()) {
-            return true;
+    /**
+     * Returns a key in Java's own classes, which its TLS needs.
+     *
+     * @throws GeneralSecurityException unless the public key verifies its signature
+     */
+    private static PrivateKey matching(PrivateKey parsed, PublicKey known)
+            throws GeneralSecurityException {
+        String type = known.getAlgorithm();
+        PrivateKey key =
+                KeyFactory.getInstance(type)
+                        .generatePrivate(new PKCS8EncodedKeySpec(parsed.getEncoded()));
+        Signature signature =
+                Signature.getInstance(
+                        switch (type) {
+                            case "RSA", "DSA" -> "SHA256with" + type;
+                            case "EC" -> "SHA256withECDSA";
+                            default -> type;
+                        });
+        if (known instanceof RSAKey rsa && !type.equals("RSA")) {
+            signature.setParameter(Objects.requireNonNullElse(rsa.getParams(), ANY_PSS));
         }
-        try {
-            PrivateKey secret =
-                    KeyFactory.getInstance(known.getAlgorithm())
-                            .generatePrivate(
-                                    new PKCS8EncodedKeySpec(
-                                            Base64.getMimeDecoder().decode(block.group(1))));
-            byte[] text = {1, 2, 3};
-            Signature signature = Signature.getInstance(algorithm);
-            signature.initSign(secret);
-            signature.update(text);
-            byte[] signed = signature.sign();
-            signature.initVerify(known);
-            signature.update(text);
-            return signature.verify(signed);
-        } catch (GeneralSecurityException different) {
-            return false;
+        signature.initSign(key);
+        byte[] signed = signature.sign();
+        signature.initVerify(known);
+        if (!signature.verify(signed)) {
+            throw new SignatureException("the signature does not match");
         }
+        return key;
     }
 
     /**
@@ -162,8 +165,16 @@ public record PemSource(String name, String pem) {
 
     /** One file may have both the certificates and the key, which Java's parser refuses. */
     private ByteArrayInputStream withoutKeys() {
-        List<String> blocks = CERTIFICATE.matcher(pem).results().map(MatchResult::group).toList();
+        List<String> blocks = CERTIFICATE.matcher(trimmed()).results().map(MatchResult::group).toList();
         return stream(blocks.isEmpty() ? pem : String.join("\n", blocks));
+    }
+
+    /** Editors and templates leave spaces around lines, and a byte order mark before the first. */
+    private String trimmed() {
+        return pem.replaceFirst("^\u00EF\u00BB\u00BF", "")
+                .lines()
+                .map(String::strip)
+                .collect(Collectors.joining("\n", "", "\n"));
     }
 
     private static ByteArrayInputStream stream(String text) {

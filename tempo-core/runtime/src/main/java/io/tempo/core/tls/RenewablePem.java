@@ -13,48 +13,63 @@ import java.util.List;
  * used, as between the replacement of a certificate and that of its key, the previous value stays.
  * Thread-safe.
  */
-final class RenewablePem<T> {
+public final class RenewablePem<T> {
 
     private static final Logger LOG = LoggerFactory.getLogger(RenewablePem.class);
     private static final RateLimitedLogger WARNINGS = new RateLimitedLogger(RenewablePem.class);
 
     /** Reads the files that the configuration names. */
     @FunctionalInterface
-    interface Source {
+    public interface Source {
         List<PemSource> read() throws IOException;
     }
 
+    /** Makes the value of the files. */
     @FunctionalInterface
-    interface Parser<T> {
+    public interface Parser<T> {
         T parse(List<PemSource> files) throws IOException;
     }
 
     private final Source source;
     private final Parser<T> parser;
     private List<PemSource> files;
-    private T value;
+    private volatile T value;
 
     /**
      * Reads the files for the first time.
      *
      * @throws IOException naming the key, and the file, that cannot be used
      */
-    RenewablePem(Source source, Parser<T> parser) throws IOException {
+    public RenewablePem(Source source, Parser<T> parser) throws IOException {
         this.source = source;
         this.parser = parser;
         this.files = source.read();
         this.value = parser.parse(files);
     }
 
-    /** Reads the files again, and returns the newest usable value. */
-    synchronized T reload() {
+    /** The newest usable value. */
+    public T value() {
+        return value;
+    }
+
+    /**
+     * Parses the files again if they have changed.
+     *
+     * @throws IOException as the constructor
+     */
+    public synchronized void reload() throws IOException {
+        List<PemSource> current = source.read();
+        if (!current.equals(files)) {
+            value = parser.parse(current);
+            files = current;
+            LOG.info("reloaded {}", files.getFirst());
+        }
+    }
+
+    /** As {@link #value}, after a {@link #reload} whose failure is only logged. */
+    synchronized T reloaded() {
         try {
-            List<PemSource> current = source.read();
-            if (!current.equals(files)) {
-                value = parser.parse(current);
-                files = current;
-                LOG.info("reloaded {}", files.getFirst());
-            }
+            reload();
         } catch (IOException e) {
             WARNINGS.warn(
                     files.getFirst().name(),

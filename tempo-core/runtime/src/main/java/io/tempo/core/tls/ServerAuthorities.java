@@ -4,68 +4,101 @@ import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.util.List;
+import java.util.Collection;
+import java.util.function.Supplier;
 
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * The authorities that a client trusts, which are read again for each handshake. Java's own trust
+ * The authorities that a client trusts, which it asks for at each handshake. Java's own trust
  * manager does the checks, including that of the server's name. Thread-safe.
  */
 final class ServerAuthorities extends X509ExtendedTrustManager {
 
-    private final RenewablePem<X509ExtendedTrustManager> file;
+    private interface Check {
+        void run(X509ExtendedTrustManager authorities) throws CertificateException;
+    }
+
+    private final String name;
+    private final Supplier<X509ExtendedTrustManager> current;
+
+    /** {@code name} tells an operator where the authorities come from. */
+    ServerAuthorities(String name, Supplier<X509ExtendedTrustManager> current) {
+        this.name = name;
+        this.current = current;
+    }
 
     /**
-     * Loads them.
+     * Loads those of one file, which may be renewed.
      *
      * @throws IOException naming the key, and the file, that cannot be used
      */
-    ServerAuthorities(RenewablePem.Source source) throws IOException {
-        this.file = new RenewablePem<>(source, ServerAuthorities::parse);
+    static ServerAuthorities of(RenewablePem.Source source) throws IOException {
+        RenewablePem<X509ExtendedTrustManager> file =
+                new RenewablePem<>(source, pem -> trusting(pem.getFirst().certificates()));
+        return new ServerAuthorities(source.read().getFirst().name(), file::reloaded);
     }
 
-    private static X509ExtendedTrustManager parse(List<PemSource> pem) throws IOException {
+    static X509ExtendedTrustManager trusting(Collection<X509Certificate> authorities) {
         try {
             KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);
-            for (X509Certificate authority : pem.getFirst().certificates()) {
+            for (X509Certificate authority : authorities) {
                 store.setCertificateEntry("authority-" + store.size(), authority);
             }
-            TrustManagerFactory factory =
-                    TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            factory.init(store);
-            return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
-        } catch (GeneralSecurityException e) {
-            throw new IOException(pem.getFirst() + " cannot be used: " + e.getMessage(), e);
+            return trusting(store);
+        } catch (GeneralSecurityException | IOException e) {
+            throw new IllegalStateException("cannot create a trust store in memory", e);
+        }
+    }
+
+    /** {@code store} is null for Java's own. */
+    static X509ExtendedTrustManager trusting(KeyStore store) throws GeneralSecurityException {
+        TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
+        factory.init(store);
+        return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
+    }
+
+    private void check(X509Certificate[] chain, Check check) throws CertificateException {
+        try {
+            check.run(current.get());
+        } catch (CertificateException e) {
+            if (!(e.getCause() instanceof CertPathBuilderException)) {
+                throw e;
+            }
+            throw new CertificateException(
+                    "the server's certificate is signed by %s, which is not in %s"
+                            .formatted(chain[chain.length - 1].getIssuerX500Principal(), name),
+                    e);
         }
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType)
             throws CertificateException {
-        file.reload().checkServerTrusted(chain, authType);
+        check(chain, trusted -> trusted.checkServerTrusted(chain, authType));
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        file.reload().checkServerTrusted(chain, authType, socket);
+        check(chain, trusted -> trusted.checkServerTrusted(chain, authType, socket));
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        file.reload().checkServerTrusted(chain, authType, engine);
+        check(chain, trusted -> trusted.checkServerTrusted(chain, authType, engine));
     }
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-        return file.reload().getAcceptedIssuers();
+        return current.get().getAcceptedIssuers();
     }
 
     @Override
