@@ -142,7 +142,8 @@ spec:
   # A query-frontend is ready only once a querier has found it.
   publishNotReadyAddresses: true
   selector: {{- include "tempo.selector" (list $ .) | nindent 4 }}
-  ports: [{name: grpc, port: 9095}]
+  # A service mesh would otherwise answer the pings that tell whether a component is still there.
+  ports: [{name: grpc, port: 9095, appProtocol: tcp}]
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -6,6 +6,7 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.net.Authenticator;
 import java.net.HttpURLConnection;
+import java.net.InetSocketAddress;
 import java.net.PasswordAuthentication;
 import java.net.Proxy;
 import java.net.ProxySelector;
@@ -105,6 +106,13 @@ public final class HttpProxies extends ProxySelector {
                                 server.getPort() < 0 ? standardPort : server.getPort())
                         ? new Proxy(Proxy.Type.HTTP, proxy.address())
                         : Proxy.NO_PROXY);
+    }
+
+    /** What follows a server's name in an error, which may be its proxy's; "" without a proxy. */
+    public String route(URI server) {
+        return select(server).getFirst().address() instanceof InetSocketAddress proxy
+                ? " through the proxy " + proxy.getHostString() + ":" + proxy.getPort()
+                : "";
     }
 
     @Override

@@ -50,7 +50,7 @@ public final class HttpUpgrades {
                 return;
             }
             ctx.fireChannelRead(bytes.readRetainedSlice(more));
-            removeUpgrader(ctx.pipeline());
+            replaceUpgrader(ctx.pipeline());
             ctx.pipeline().remove(this);
             if (bytes.isReadable()) {
                 ctx.fireChannelRead(bytes);
@@ -59,11 +59,12 @@ public final class HttpUpgrades {
             }
         }
 
-        private static void removeUpgrader(ChannelPipeline pipeline) {
+        /** Its place is after the decoding of HTTP/1.1, where {@link AbsoluteUrls} belongs. */
+        private static void replaceUpgrader(ChannelPipeline pipeline) {
             for (var entry : pipeline) {
                 ChannelHandler handler = entry.getValue();
                 if (handler.getClass().getSimpleName().equals(UPGRADER)) {
-                    pipeline.remove(handler);
+                    pipeline.replace(handler, null, new AbsoluteUrls());
                     return;
                 }
             }

@@ -78,6 +78,7 @@ public final class Servers {
                         .maxNumConnections(MAX_CONNECTIONS)
                         .http1MaxHeaderSize(MAX_HEADER_BYTES)
                         .http2MaxHeaderListSize(MAX_HEADER_BYTES)
+                        .absoluteUriTransformer(AbsoluteUrls::path)
                         .bossGroupFactory(Servers::acceptor)
                         .gracefulShutdownTimeout(QUIET, atLeast(stopTime, QUIET))
                         .connectionDrainDuration(DRAIN)

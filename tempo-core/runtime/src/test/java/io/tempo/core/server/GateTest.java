@@ -3,6 +3,8 @@ package io.tempo.core.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.linecorp.armeria.client.BlockingWebClient;
 import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
@@ -36,9 +38,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -419,6 +424,27 @@ class GateTest {
             assertThat(post(Access.ADMIN, header)).startsWith("403").contains("Grafana");
             assertThat(post(Access.OPERATOR, header)).startsWith("403");
             assertThat(post(Access.MCP, header)).startsWith("200");
+        }
+    }
+
+    @Test
+    void anAbsoluteUrlIsServedLikeItsPathIfItsHostIsAllowed() throws IOException {
+        start("server: {allowed_hosts: [tempo.example]}");
+        assertThat(statusLine("http://tempo.example:80/READ?a=http://b/", "other.example"))
+                .contains(" 200 ");
+        assertThat(statusLine("HTTPS://localhost/READ", "localhost")).contains(" 200 ");
+        assertThat(statusLine("http://other.example/READ", "localhost")).contains(" 403 ");
+        assertThat(statusLine("http://localhost@other.example/READ", "localhost"))
+                .containsPattern(" 40[03] ");
+    }
+
+    private String statusLine(String target, String host) throws IOException {
+        try (Socket socket =
+                new Socket(InetAddress.getLoopbackAddress(), server.activeLocalPort())) {
+            String request = "GET " + target + " HTTP/1.1\r\nHost: " + host + "\r\n\r\n";
+            socket.getOutputStream().write(request.getBytes(UTF_8));
+            return new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8))
+                    .readLine();
         }
     }
 

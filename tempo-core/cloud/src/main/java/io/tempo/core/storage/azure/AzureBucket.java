@@ -22,6 +22,7 @@ import com.azure.storage.blob.options.BlockBlobCommitBlockListOptions;
 import com.azure.storage.blob.options.BlockBlobSimpleUploadOptions;
 import com.azure.storage.blob.specialized.BlockBlobClient;
 
+import io.tempo.core.proxy.HttpProxies;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.VersionedObject;
 import io.tempo.core.storage.bucket.Bucket;
@@ -29,6 +30,7 @@ import io.tempo.core.storage.bucket.BucketException;
 import io.tempo.core.storage.bucket.Payload;
 import io.tempo.core.storage.bucket.ReadProgress;
 
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -47,8 +49,11 @@ final class AzureBucket implements Bucket {
 
     private final BlobContainerClient container;
     private final ReplaceablePool pool;
+    private final String endpoint;
 
-    AzureBucket(BlobContainerClient container, ReplaceablePool pool) {
+    AzureBucket(BlobContainerClient container, ReplaceablePool pool, HttpProxies proxies) {
+        String account = container.getAccountUrl();
+        this.endpoint = account + proxies.route(URI.create(account));
         this.container = container;
         this.pool = pool;
     }
@@ -68,7 +73,7 @@ final class AzureBucket implements Bucket {
 
     @Override
     public String endpoint() {
-        return container.getAccountUrl();
+        return endpoint;
     }
 
     @Override

@@ -43,11 +43,13 @@ public final class AzureObjectStore extends BucketStore {
      */
     public static AzureObjectStore open(String key, AzureConfig config, MeterRegistry metrics)
             throws IOException {
-        return open(key, config, metrics, System.getenv(), http(), BACKOFF);
+        HttpProxies proxies = HttpProxies.ofEnvironment(System.getenv());
+        ReplaceablePool http = AzureConnection.http(proxies, Bucket.SILENCE);
+        return open(key, config, metrics, System.getenv(), http, proxies, BACKOFF);
     }
 
     /**
-     * @param http sends all requests, also those for tokens
+     * @param http sends all requests, also those for tokens, through the proxies
      */
     static AzureObjectStore open(
             String key,
@@ -55,13 +57,14 @@ public final class AzureObjectStore extends BucketStore {
             MeterRegistry registry,
             Map<String, String> environment,
             ReplaceablePool http,
+            HttpProxies proxies,
             BackoffConfig backoff)
             throws IOException {
         BucketSettings settings = settings(key, config, backoff);
         RequestMetrics metrics = new RequestMetrics(registry);
         BlobContainerClient client = AzureConnection.open(key, config, environment, http, metrics);
         AzureObjectStore store =
-                new AzureObjectStore(new AzureBucket(client, http), settings, metrics);
+                new AzureObjectStore(new AzureBucket(client, http, proxies), settings, metrics);
         store.checkAccessOrClose();
         if (hasHierarchicalNamespace(client)) {
             LOG.warn(
@@ -98,12 +101,8 @@ public final class AzureObjectStore extends BucketStore {
                 key,
                 config,
                 System.getenv(),
-                http(),
+                AzureConnection.http(HttpProxies.ofEnvironment(System.getenv()), Bucket.SILENCE),
                 new RequestMetrics(new SimpleMeterRegistry()));
-    }
-
-    private static ReplaceablePool http() {
-        return AzureConnection.http(HttpProxies.ofEnvironment(System.getenv()), Bucket.SILENCE);
     }
 
     private static BucketSettings settings(String key, AzureConfig config, BackoffConfig backoff)

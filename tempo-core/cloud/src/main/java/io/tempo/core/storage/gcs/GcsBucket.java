@@ -9,6 +9,7 @@ import com.google.api.services.storage.model.Objects;
 import com.google.api.services.storage.model.StorageObject;
 
 import io.tempo.core.config.GcsConfig;
+import io.tempo.core.proxy.HttpProxies;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.VersionedObject;
 import io.tempo.core.storage.bucket.Bucket;
@@ -22,6 +23,7 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URI;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -39,6 +41,7 @@ final class GcsBucket implements Bucket {
     private static final long ABSENT = 0;
 
     private final Storage client;
+    private final String endpoint;
     private final GcsConfig config;
     private final String bucket;
     private final RewritePacer pacer;
@@ -46,7 +49,8 @@ final class GcsBucket implements Bucket {
     /**
      * @param client shut down with this
      */
-    GcsBucket(Storage client, GcsConfig config, RewritePacer pacer) {
+    GcsBucket(Storage client, GcsConfig config, HttpProxies proxies, RewritePacer pacer) {
+        this.endpoint = client.getRootUrl() + proxies.route(URI.create(client.getRootUrl()));
         this.client = client;
         this.config = config;
         this.bucket = config.bucketName();
@@ -60,7 +64,7 @@ final class GcsBucket implements Bucket {
 
     @Override
     public String endpoint() {
-        return client.getRootUrl();
+        return endpoint;
     }
 
     @Override

@@ -63,6 +63,7 @@ public final class GcsObjectStore extends BucketStore {
                 new GcsBucket(
                         GcsConnection.open(key, config, credentials, proxies, metrics, silence),
                         config,
+                        proxies,
                         new RewritePacer(backoff.minPeriod()));
         GcsObjectStore store = new GcsObjectStore(bucket, settings, metrics);
         store.checkAccessOrClose();

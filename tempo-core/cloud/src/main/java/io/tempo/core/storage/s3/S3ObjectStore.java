@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.services.s3.S3Client;
 
 import java.io.IOException;
+import java.net.URI;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -105,7 +106,9 @@ public final class S3ObjectStore extends BucketStore {
         S3Regions regions = new S3Regions();
         ReplaceablePool http = S3Connection.http(key, config, tuning);
         S3Client client = S3Connection.open(key, config, endpoint, metrics, regions, http);
-        S3Bucket bucket = new S3Bucket(client, http, config.bucket(), endpoint.shown(), headers);
+        URI server = endpoint.override().orElse(URI.create("https://s3.amazonaws.com"));
+        String shown = endpoint.shown() + tuning.proxies().route(server);
+        S3Bucket bucket = new S3Bucket(client, http, config.bucket(), shown, headers);
         S3ObjectStore store = new S3ObjectStore(bucket, settings, metrics);
         Optional<String> region;
         try {

@@ -17,6 +17,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.files.FileFailure;
+import io.tempo.core.proxy.HttpProxies;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,6 +55,7 @@ class AzureConnectionTest {
                         new SimpleMeterRegistry(),
                         environment,
                         new ReplaceablePool(() -> this::answer),
+                        HttpProxies.ofEnvironment(Map.of()),
                         new BackoffConfig(Duration.ZERO, Duration.ZERO))
                 .close();
     }

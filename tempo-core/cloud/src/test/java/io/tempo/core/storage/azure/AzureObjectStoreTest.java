@@ -53,6 +53,7 @@ class AzureObjectStoreTest extends BucketStoreContract {
                 metrics,
                 Map.of(),
                 AzureConnection.http(proxies, silence),
+                proxies,
                 NO_PAUSES);
     }
 

@@ -163,6 +163,12 @@ public abstract class BucketStoreContract extends ObjectStoreContract {
         assertThat(faults.requests())
                 .allMatch(request -> request.path().startsWith("http://127.0.0.1:"))
                 .anyMatch(request -> request.body().length > 0);
+
+        String wrong = url.replace(":pw@", ":wrong@");
+        proxies = new HttpProxies(ForwardProxy.parse("proxy", wrong, ""), Optional.empty());
+        assertThatThrownBy(() -> open(port(), PATIENCE, "").close())
+                .hasMessageContaining("through the proxy 127.0.0.1:" + faults.port())
+                .hasMessageNotContaining("wrong");
     }
 
     @Test
