@@ -1,6 +1,7 @@
 package io.tempo.blockbuilder;
 
 
+import io.tempo.core.ingest.kafka.SpanLogAssignor;
 import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -45,7 +46,7 @@ final class ClientSettings {
         map.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES);
         map.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, FETCH_WAIT_MILLIS);
         if (settings.partitions().isEmpty()) {
-            KafkaClientSettings.join(map, settings.instanceId());
+            SpanLogAssignor.join(map, settings.kafka(), settings.instanceId());
             map.put(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, POLL_INTERVAL_MILLIS);
             // A rebalance can take that long, and the client warns of a shorter idle time.
             map.put(ConsumerConfig.CONNECTIONS_MAX_IDLE_MS_CONFIG, (long) POLL_INTERVAL_MILLIS);

@@ -8,6 +8,7 @@ import io.tempo.core.ingest.kafka.ConsumerGroups;
 import io.tempo.core.ingest.kafka.LiveStoreMember;
 import io.tempo.core.ingest.kafka.SectionSize;
 
+import io.tempo.core.ingest.kafka.SpanLogAssignor;
 import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
@@ -108,7 +109,7 @@ record KafkaLiveStoreSettings(
     Map<String, Object> consumer(int partitions) {
         Map<String, Object> map = KafkaClientSettings.reader(kafka, group);
         map.put(CommonClientConfigs.CLIENT_ID_CONFIG, member.clientId(kafka.clientId()));
-        KafkaClientSettings.join(map, member.instance());
+        SpanLogAssignor.join(map, kafka, member.instance());
         int session = Math.toIntExact(sessionTimeout.toMillis());
         map.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, session);
         map.put(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, Math.min(3_000, session / 3));

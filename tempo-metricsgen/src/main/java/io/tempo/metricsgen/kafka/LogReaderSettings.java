@@ -4,6 +4,7 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.config.MetricsGeneratorConfig;
 import io.tempo.core.ingest.kafka.ConsumerGroups;
+import io.tempo.core.ingest.kafka.SpanLogAssignor;
 import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
 
 import org.apache.kafka.clients.CommonClientConfigs;
@@ -57,7 +58,7 @@ record LogReaderSettings(
         Map<String, Object> map = KafkaClientSettings.reader(kafka, group);
         map.putIfAbsent(
                 CommonClientConfigs.CLIENT_ID_CONFIG, "tempo-metrics-generator;" + instance);
-        KafkaClientSettings.join(map, instance);
+        SpanLogAssignor.join(map, kafka, instance);
         int session = Math.toIntExact(sessionTimeout.toMillis());
         map.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, session);
         map.put(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, Math.min(3_000, session / 3));

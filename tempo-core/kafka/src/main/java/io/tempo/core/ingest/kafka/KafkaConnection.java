@@ -51,12 +51,14 @@ final class KafkaConnection implements AutoCloseable {
         private final FirstRecords firstRecords = new FirstRecords();
 
         /** Those that there were when their leaders were last asked. */
+        private volatile int topicPartitions;
+
+        /** Those of them that are written to. */
         private volatile int partitions;
 
-        private Link(Producer<byte[], byte[]> producer, int batchBytes, int partitions) {
+        private Link(Producer<byte[], byte[]> producer, int batchBytes) {
             this.batchBytes = batchBytes;
             this.producer = producer;
-            this.partitions = partitions;
         }
 
         Producer<byte[], byte[]> producer() {
@@ -125,7 +127,7 @@ final class KafkaConnection implements AutoCloseable {
      */
     int partitions(Link of) {
         int known = of.producer.partitionsFor(kafka.topic()).size();
-        if (known > of.partitions) {
+        if (known > of.topicPartitions) {
             doubt(of, null);
         }
         return Math.min(known, of.partitions);
@@ -275,15 +277,22 @@ final class KafkaConnection implements AutoCloseable {
                 session = new AdminSession(clients, kafka);
             }
             topic = SpanLogTopic.ensure(session.admin(), kafka);
-            topic.awaitLeaders(session.admin(), kafka);
-            int batchBytes = ProducerSettings.batchBytes(kafka, bufferBytes, topic.partitions());
+            // Partitions without a leader say nothing, and must not move traces to others.
+            int withRecords =
+                    Math.max(
+                            SpanLogTopic.awaitLeaders(session.admin(), kafka),
+                            had == null || had.topicPartitions != topic.partitions() ? 0 : had.partitions);
+            int used = SpanLogTopic.used(kafka, topic.partitions(), withRecords);
+            int batchBytes = ProducerSettings.batchBytes(kafka, bufferBytes, used);
             // With many more partitions, the batches of the old producer would exhaust its buffer.
-            if (had != null && had.batchBytes <= 4 * batchBytes) {
-                had.partitions = topic.partitions();
-                return had;
+            boolean isKept = had != null && had.batchBytes <= 4 * batchBytes;
+            if (!isKept || had.partitions != used) {
+                log.info("the span log is topic {}: {}; writing to {} partitions", kafka.topic(), topic, used);
             }
-            log.info("the span log is topic {}: {}", kafka.topic(), topic);
-            return new Link(producer(batchBytes), batchBytes, topic.partitions());
+            Link made = isKept ? had : new Link(producer(batchBytes), batchBytes);
+            made.partitions = used;
+            made.topicPartitions = topic.partitions();
+            return made;
         } catch (ExecutionException e) {
             problem(describe(e.getCause()));
         } catch (TimeoutException e) {

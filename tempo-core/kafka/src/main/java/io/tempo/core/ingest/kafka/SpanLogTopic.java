@@ -30,6 +30,11 @@ import java.util.concurrent.TimeoutException;
  */
 public record SpanLogTopic(Uuid id, int partitions, int replicas) {
 
+    /** A topic with more was probably made by Tempo, which creates 1,000 and uses a few. */
+    static final int MAX_WITHOUT_SPARES = 256;
+
+    private static final int MIN_USED = 12;
+
     /**
      * Asks the brokers for the topic, and creates it if there is none and the configuration allows
      * to; see {@link TopicCreation}. Processes that do this at the same time end up with one topic.
@@ -88,9 +93,10 @@ public record SpanLogTopic(Uuid id, int partitions, int replicas) {
      * its leaders take records. Partitions that have lost all their brokers have no leader, and are
      * not waited for.
      *
+     * @return the number of partitions up to the last that has had records
      * @throws ExecutionException also if there is no leader at all
      */
-    void awaitLeaders(Admin admin, IngestConfig.Kafka kafka)
+    static int awaitLeaders(Admin admin, IngestConfig.Kafka kafka)
             throws ExecutionException, TimeoutException, InterruptedException {
         Map<TopicPartition, OffsetSpec> led = new HashMap<>();
         for (TopicPartitionInfo partition : describe(admin, kafka).partitions()) {
@@ -104,7 +110,24 @@ public record SpanLogTopic(Uuid id, int partitions, int replicas) {
             throw new ExecutionException(
                     new LeaderNotAvailableException("no partition has a leader"));
         }
-        get(admin.listOffsets(led).all(), kafka);
+        return get(admin.listOffsets(led).all(), kafka).entrySet().stream()
+                .filter(end -> end.getValue().offset() > 0)
+                .mapToInt(end -> end.getKey().partition() + 1)
+                .max()
+                .orElse(0);
+    }
+
+    /**
+     * How many partitions, from the first on, distributors write to. Each gives blocks of its own,
+     * so spare ones are left empty.
+     *
+     * @param withRecords as {@link #awaitLeaders} returns it
+     */
+    static int used(IngestConfig.Kafka kafka, int partitions, int withRecords) {
+        if (kafka.writePartitions() > 0) {
+            return Math.min(kafka.writePartitions(), partitions);
+        }
+        return partitions > MAX_WITHOUT_SPARES ? Math.max(MIN_USED, withRecords) : partitions;
     }
 
     /** What a question about the topic failed with, in a few words. */

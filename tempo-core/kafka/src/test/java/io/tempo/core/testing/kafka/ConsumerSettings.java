@@ -54,7 +54,7 @@ record ConsumerSettings(
                 (String) all.get(ConsumerConfig.CLIENT_ID_CONFIG),
                 group,
                 (String) all.get(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG),
-                assignors(all),
+                assignors(all, settings),
                 (String) all.get(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG),
                 autoCommit ? number(all, ConsumerConfig.AUTO_COMMIT_INTERVAL_MS_CONFIG) : 0,
                 number(all, ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG),
@@ -65,9 +65,10 @@ record ConsumerSettings(
     }
 
     @SuppressWarnings("unchecked")
-    private static List<ConsumerPartitionAssignor> assignors(Map<String, Object> all) {
+    private static List<ConsumerPartitionAssignor> assignors(
+            Map<String, Object> all, Map<String, Object> given) {
         return ConsumerPartitionAssignor.getAssignorInstances(
-                (List<String>) all.get(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG), all);
+                (List<String>) all.get(ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG), given);
     }
 
     private static int number(Map<String, Object> all, String key) {

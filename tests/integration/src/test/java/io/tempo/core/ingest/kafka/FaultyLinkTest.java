@@ -55,7 +55,7 @@ final class FaultyLinkTest implements ConsumerRebalanceListener {
         }
         Map<String, Object> settings =
                 KafkaClientSettings.reader(kafka(broker.closedAddress()), topic);
-        KafkaClientSettings.join(settings, "member-0");
+        SpanLogAssignor.join(settings, kafka(broker.closedAddress()), "member-0");
         settings.put("auto.offset.reset", "earliest");
         Consumer<byte[], byte[]> consumer = KafkaClients.REAL.consumer(settings);
         consumer.subscribe(List.of(topic), this);

@@ -10,7 +10,6 @@ import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.clients.MetadataRecoveryStrategy;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
@@ -194,17 +193,6 @@ public final class KafkaClientSettings {
     public static void setGroup(Map<String, Object> consumer, String group) {
         consumer.put(ConsumerConfig.GROUP_ID_CONFIG, group);
         consumer.put(ConsumerConfig.GROUP_PROTOCOL_CONFIG, "classic");
-    }
-
-    /**
-     * Adds to a consumer's settings that it is a member of its group by a name that stays
-     * (KIP-345), and that others read on while one comes or goes.
-     */
-    public static void join(Map<String, Object> consumer, String instance) {
-        consumer.put(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, instance);
-        consumer.put(
-                ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG,
-                CooperativeStickyAssignor.class.getName());
     }
 
     /**

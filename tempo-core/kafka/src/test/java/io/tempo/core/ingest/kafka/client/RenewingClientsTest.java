@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.config.loader.ConfigLoader;
+import io.tempo.core.ingest.kafka.SpanLogAssignor;
 import io.tempo.core.testing.BatchDamage;
 import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.kafka.SimulatedKafka;
@@ -138,7 +139,7 @@ final class RenewingClientsTest implements ConsumerRebalanceListener {
         Map<String, Object> settings = KafkaClientSettings.reader(CONFIG, "group");
         settings.put("auto.offset.reset", "earliest");
         if (isStatic) {
-            KafkaClientSettings.join(settings, "member-0");
+            SpanLogAssignor.join(settings, CONFIG, "member-0");
         }
         Consumer<byte[], byte[]> consumer = clients.consumer(settings);
         consumer.subscribe(List.of("spans"), this);
