@@ -86,6 +86,7 @@ final class TenantGenerator {
             replaceProcessors(now);
         }
         registry.limits(now.limits());
+        metrics.maxSeries(now.limits().activeSeries());
         settings = now;
     }
 

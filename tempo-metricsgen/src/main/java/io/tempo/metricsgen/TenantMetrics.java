@@ -49,6 +49,7 @@ final class TenantMetrics {
     private volatile RegistryCounts series = NO_SERIES;
     private volatile Map<String, Registry.LabelCounts> labels = Map.of();
     private volatile Set<String> active = Set.of();
+    private volatile int maxSeries;
 
     /** A counter that follows a total which may be reset. */
     private static final class Rising<T> {
@@ -121,6 +122,7 @@ final class TenantMetrics {
         updateFailed = meters.counter(PREFIX + "active_processors_update_failed_total", tenant);
         collections = meters.counter(REGISTRY + "collections_total", tenant);
         gauge(REGISTRY + "active_series", m -> m.series.activeSeries());
+        gauge(REGISTRY + "max_active_series", m -> m.maxSeries);
         gauge(REGISTRY + "active_entities", m -> m.series.entities());
         gauge(REGISTRY + "active_series_demand_estimate", m -> m.series.seriesWanted());
         gauge(REGISTRY + "post_sanitization_demand_estimate", m -> m.series.seriesWouldBe());
@@ -205,6 +207,11 @@ final class TenantMetrics {
                 tags,
                 m -> m.labels.containsKey(name) ? m.labels.get(name).wanted() : 0);
         return rising(REGISTRY + "label_values_limited_total", tags, Registry.LabelCounts::limited);
+    }
+
+    /** Reports the limit of series; 0 for none. */
+    void maxSeries(int limit) {
+        maxSeries = limit;
     }
 
     /** Reports the enabled processors. */

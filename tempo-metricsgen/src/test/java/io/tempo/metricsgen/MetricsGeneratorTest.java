@@ -168,6 +168,8 @@ class MetricsGeneratorTest {
         assertThat(series.values("traces_service_graph_request_total")).hasSize(1);
         assertThat(page().at("/tenants/0/problem").asText())
                 .isEqualTo("unknown processors: span-metrix");
+        assertThat(meters.get("tempo_metrics_generator_registry_max_active_series").gauge().value())
+                .isEqualTo(7);
         assertThat(meters.get("tempo_metrics_generator_spans_received_total").counter().count())
                 .isEqualTo(2);
     }

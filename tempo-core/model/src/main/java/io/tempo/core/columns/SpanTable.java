@@ -31,6 +31,9 @@ public final class SpanTable implements TraceTable {
     /** How many answers to "does this text occur" are kept. */
     private static final int MAX_KNOWN = 1024;
 
+    /** About a span's ids, times, name, kind and status, and one attribute. */
+    private static final long ESTIMATED_SPAN_BYTES = 64;
+
     /** Of each scope. A column takes 9 bytes for each owner, also for those without the key. */
     private static final int MAX_ATTRIBUTE_COLUMNS = 16;
 
@@ -286,7 +289,7 @@ public final class SpanTable implements TraceTable {
 
     @Override
     public long bytesRead() {
-        return 0;
+        return ESTIMATED_SPAN_BYTES * spanCount();
     }
 
     /** Cheaper than {@link #attributeEntries} for a few keys, and keeps nothing. */

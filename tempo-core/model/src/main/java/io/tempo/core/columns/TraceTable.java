@@ -239,7 +239,7 @@ public interface TraceTable {
         throw new UnsupportedOperationException("the rows of this table are not traces");
     }
 
-    /** Bytes read from storage for this table so far; 0 for live data. */
+    /** Bytes read from storage for this table so far; an estimate for live data. */
     long bytesRead();
 
     /**

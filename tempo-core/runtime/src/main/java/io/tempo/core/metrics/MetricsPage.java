@@ -3,17 +3,22 @@ package io.tempo.core.metrics;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /**
  * The text of {@code /metrics}. Prometheus' Java client removes {@code _created} from the name of a
- * counter and appends {@code _total}. Tempo's dashboards need the original names, and released
- * versions had the changed ones, so the page has both.
+ * counter and appends {@code _total}, which it removes from a gauge's. The page restores Tempo's
+ * names.
  */
 public final class MetricsPage {
 
     /** Tempo's names by those that the client writes. */
-    private static final Map<String, String> ALIASES =
+    private static final Map<String, String> NAMES =
             Map.of(
+                    "tempodb_backend_objects",
+                    "tempodb_backend_objects_total",
+                    "tempodb_backend_bytes",
+                    "tempodb_backend_bytes_total",
                     "tempo_live_store_traces_total",
                     "tempo_live_store_traces_created_total",
                     "tempo_backend_scheduler_jobs_total",
@@ -29,23 +34,15 @@ public final class MetricsPage {
                     "tempo_metrics_generator_processor_service_graphs_expired_edges_total",
                     "tempo_metrics_generator_processor_service_graphs_expired_edges");
 
+    private static final Pattern NAME =
+            Pattern.compile(
+                    "(?md)^(# HELP |# TYPE |)(" + String.join("|", NAMES.keySet()) + ")\\b");
+
     private MetricsPage() {}
 
     /** All meters in the text format of Prometheus, version 0.0.4. */
     public static String of(PrometheusMeterRegistry registry) {
-        String scraped = registry.scrape();
-        StringBuilder aliases = new StringBuilder();
-        ALIASES.forEach(
-                (name, alias) -> {
-                    int from = scraped.indexOf("# HELP " + name + " ");
-                    if (from >= 0) {
-                        int next = scraped.indexOf("\n# HELP ", from);
-                        String family =
-                                scraped.substring(from, next < 0 ? scraped.length() : next + 1);
-                        aliases.append(
-                                family.replaceAll("(?md)^(# HELP |# TYPE )?" + name, "$1" + alias));
-                    }
-                });
-        return scraped + aliases;
+        return NAME.matcher(registry.scrape())
+                .replaceAll(line -> line.group(1) + NAMES.get(line.group(2)));
     }
 }

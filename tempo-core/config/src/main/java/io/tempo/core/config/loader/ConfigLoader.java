@@ -103,8 +103,16 @@ public final class ConfigLoader {
                 throw invalid; // a flag is wrong
             }
             ConfigProblem sign = asSignOfTempoTwo(loader.problems.getFirst());
-            TempoTwoFile old =
-                    TempoTwoFile.convert(line.file(), root, line.settings(), sign).orElseThrow(() -> invalid);
+            TempoTwoFile old;
+            try {
+                old = TempoTwoFile.convert(line.file(), root, line.settings(), sign).orElseThrow(() -> invalid);
+            } catch (ConfigException refused) {
+                // Tempo 3 still writes vParquet3, so that alone is no sign of Tempo 2.
+                boolean hasOtherSign =
+                        loader.problems.size() > 1
+                                || !YamlTree.text(YamlTree.of(root).get(sign.path())).equals("vParquet3");
+                throw hasOtherSign ? refused : invalid;
+            }
             loader = new ConfigLoader(environment);
             loader.isConverted = true;
             loader.warnings.addAll(old.warnings());

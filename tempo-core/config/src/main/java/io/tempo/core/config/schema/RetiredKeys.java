@@ -175,12 +175,13 @@ public final class RetiredKeys {
                                     "That target of Tempo 2 is now %s; %s"
                                             .formatted(next.target(), next.advice()));
         }
-        return path.equals("storage.trace.block.version") && isOldBlockVersion((String) value)
+        return path.equals("storage.trace.block.version")
+                        && ((String) value).matches("v2|vParquet2?")
                 ? Optional.of(MIGRATE)
                 : Optional.empty();
     }
 
-    /** Whether only Tempo 2 writes a block format. */
+    /** Whether Tempo 2 wrote a block format that this server does not. */
     public static boolean isOldBlockVersion(String version) {
         return version.matches("v2|vParquet[23]?");
     }

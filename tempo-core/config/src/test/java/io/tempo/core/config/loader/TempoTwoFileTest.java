@@ -49,6 +49,18 @@ final class TempoTwoFileTest {
                 .contains("compactor must have stopped");
     }
 
+    @Test
+    void vParquet3InAComponentsFileIsNoSignOfTempoTwo() {
+        String yaml =
+                """
+                target: live-store
+                storage: {trace: {backend: local, local: {path: /d}, block: {version: vParquet3}}}
+                """;
+        assertThatThrownBy(() -> load(yaml))
+                .hasMessageContainingAll("storage.trace.block.version", "vParquet4", "vParquet5")
+                .hasMessageNotContainingAny("Tempo 2", "target", "migrate");
+    }
+
     private static TenantLimits entries(LoadedConfig loaded) {
         String yaml =
                 """

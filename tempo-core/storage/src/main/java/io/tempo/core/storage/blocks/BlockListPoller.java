@@ -284,7 +284,7 @@ public final class BlockListPoller implements AutoCloseable {
 
     private void take(TenantId tenant, TenantPoll.Result result) {
         list.polled(tenant, result.blocks(), result.damaged(), result.seenChanges());
-        metrics.length(tenant, list.blocks(tenant).live().size());
+        metrics.blocks(tenant, list.blocks(tenant));
     }
 
     /** Of those who ask at the same time for the same blocks, the first one polls. */

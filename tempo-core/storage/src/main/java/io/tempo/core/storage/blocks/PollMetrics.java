@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
+import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 
 import java.time.Clock;
@@ -13,6 +14,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.ToDoubleFunction;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /** What is measured of polling. */
 final class PollMetrics {
@@ -24,7 +27,7 @@ final class PollMetrics {
 
     private static final class OfTenant {
         final AtomicBoolean isRegistered = new AtomicBoolean();
-        volatile int length;
+        volatile TenantBlocks blocks = TenantBlocks.NONE;
         volatile int builder;
         volatile Instant indexCreatedAt;
     }
@@ -48,10 +51,10 @@ final class PollMetrics {
     }
 
     /** A folder gets its gauges with its first block: until then it may be another program's. */
-    void length(TenantId tenant, int blocks) {
+    void blocks(TenantId tenant, TenantBlocks blocks) {
         OfTenant of = of(tenant);
-        of.length = blocks;
-        if (blocks > 0 && !of.isRegistered.getAndSet(true)) {
+        of.blocks = blocks;
+        if (!blocks.live().isEmpty() && !of.isRegistered.getAndSet(true)) {
             register(tenant, of);
         }
     }
@@ -81,9 +84,27 @@ final class PollMetrics {
     }
 
     private void register(TenantId tenant, OfTenant of) {
-        gauge("tempodb_blocklist_length", tenant, of, o -> o.length);
+        gauge("tempodb_blocklist_length", tenant, of, o -> o.blocks.live().size());
+        stored("tempodb_backend_objects_total", tenant, of, BlockMeta::totalObjects);
+        stored("tempodb_backend_bytes_total", tenant, of, BlockMeta::size);
         gauge("tempodb_blocklist_tenant_index_builder", tenant, of, o -> o.builder);
         gauge("tempodb_blocklist_tenant_index_age_seconds", tenant, of, this::indexAge);
+    }
+
+    private void stored(String name, TenantId tenant, OfTenant of, ToLongFunction<BlockMeta> size) {
+        gauge(name, tenant, of, o -> o.blocks.live().stream().mapToLong(size).sum(), "status", "live");
+        gauge(
+                name,
+                tenant,
+                of,
+                o ->
+                        Stream.concat(
+                                        o.blocks.unmarked().stream(),
+                                        o.blocks.compacted().stream().map(CompactedBlock::meta))
+                                .mapToLong(size)
+                                .sum(),
+                "status",
+                "compacted");
     }
 
     private double indexAge(OfTenant of) {
@@ -92,9 +113,10 @@ final class PollMetrics {
     }
 
     private void gauge(
-            String name, TenantId tenant, OfTenant of, ToDoubleFunction<OfTenant> value) {
+            String name, TenantId tenant, OfTenant of, ToDoubleFunction<OfTenant> value, String... labels) {
         Gauge.builder(name, of, value)
                 .tag("tenant", tenant.value())
+                .tags(labels)
                 .strongReference(true)
                 .register(registry);
     }

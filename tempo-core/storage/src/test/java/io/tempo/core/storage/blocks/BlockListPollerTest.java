@@ -66,6 +66,15 @@ class BlockListPollerTest {
         assertThat(list.blocks(B).live()).containsExactly(other);
         assertThat(registry.get("tempodb_blocklist_length").tag("tenant", "a").gauge().value())
                 .isEqualTo(1);
+        put(A);
+        poller.poll();
+        assertThat(stored("objects", "live")).isPositive().isEqualTo(2.0 * live.totalObjects());
+        assertThat(stored("bytes", "live")).isPositive().isEqualTo(2.0 * live.size());
+        assertThat(stored("bytes", "compacted")).isEqualTo((double) compacted.size());
+    }
+
+    private double stored(String what, String status) {
+        return registry.get("tempodb_backend_" + what + "_total").tags("tenant", "a", "status", status).gauge().value();
     }
 
     @Test
