@@ -177,7 +177,7 @@ final class Problems {
                                     .formatted(names(schedulers)),
                             Component.of(Target.BACKEND_SCHEDULER).loss(),
                             "This ends about a minute after a crash. Otherwise, see"
-                                + " /status/backendscheduler."));
+                                    + " /status/backendscheduler."));
         }
     }
 

@@ -25,7 +25,7 @@ class RefusedSpansTest {
                                 data,
                                 "multitenancy_enabled: true",
                                 "overrides: {defaults: {ingestion: {rate_limit_bytes: 10,"
-                                    + " burst_size_bytes: 10}}}");
+                                        + " burst_size_bytes: 10}}}");
                 var _ = browser.visit(tempo.address("/ui/?tenant=other"))) {
             assertThatThrownBy(() -> tempo.send(Shop.busy(10, 600), "X-Scope-OrgID", "shop"))
                     .hasMessageContaining("RATE_LIMITED");
