@@ -112,6 +112,9 @@ class RunSearchTest {
         source.add(1200, 2500, REQUEST.inProcess("3"));
         assertThat(search(source, "{ }").runs())
                 .isEqualTo(new Runs("web", 1200, 2000, 1100, 1199, 0));
+        source.add(1200, 100, REQUEST.inProcess("4"));
+        assertThat(search(source, "{ }").reason()).as("with replicas").contains("too many");
+
         SpanSource shared = traces("r1 r2").add(1100, 11_000, Call.server("other", 1));
         assertThat(search(shared, "{ }").reason()).contains("too many");
         assertThat(search(shared, "{ resource.service.name = `web` }").runs()).isNotNull();

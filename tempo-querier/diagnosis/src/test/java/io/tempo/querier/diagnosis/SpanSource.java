@@ -220,7 +220,7 @@ public final class SpanSource {
     }
 
     /** Limits the memory of one query. */
-    public SpanSource withAnswerBytes(long bytes) {
+    SpanSource withAnswerBytes(long bytes) {
         answerBytes = bytes;
         return this;
     }

@@ -1,5 +1,6 @@
 package io.tempo.querier.diagnosis.changes;
 
+import com.google.common.collect.Comparators;
 import com.google.common.collect.HashBasedTable;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Table;
@@ -19,6 +20,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -189,10 +191,29 @@ public final class RunSearch {
             if (traces.size() < MAX_TRACES) {
                 return true;
             }
+            if (!mayHaveRuns()) {
+                return false;
+            }
             // The oldest second is listed again, unless it fills a page by itself.
             end = Math.min(end - 1, TimeUnit.NANOSECONDS.toSeconds(traces.getLast().startNanos()));
         }
         return end < filter.startSeconds();
+    }
+
+    /** Older traces are not worth listing if no process has an id, or a service has replicas. */
+    private boolean mayHaveRuns() {
+        for (Map<List<AnyValue>, Run> processes : byServiceAndProcess.rowMap().values()) {
+            List<Run> runs =
+                    processes.values().stream()
+                            .sorted(Comparator.comparingLong(Run::first))
+                            .toList();
+            if (!Comparators.isInOrder(runs, (a, b) -> Long.compare(a.last(), b.first()))) {
+                return false;
+            }
+        }
+        return byServiceAndProcess.columnKeySet().stream()
+                .flatMap(List::stream)
+                .anyMatch(id -> !id.equals(AnyValue.getDefaultInstance()));
     }
 
     private void add(List<TraceMatch> traces, Function<Run, LongSummaryStatistics> times) {

@@ -1,5 +1,6 @@
 package io.tempo.querier.diagnosis.errors;
 
+import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.SampleSize;
 import io.tempo.querier.diagnosis.WeightedTrace;
@@ -67,6 +68,12 @@ final class ImpactSearch {
         fields.sort(Comparator.comparing(field -> !field.distinctive()));
         SampleSize sample =
                 new SampleSize(hit.size(), described.requests(), described.requests() > hit.size());
+        TracesData newest =
+                filteredTraces
+                        .session()
+                        .trace(
+                                group.tally().examples().getFirst().trace(),
+                                filteredTraces.filter());
         String text = text(described, sample, fields);
         return new ErrorImpact(
                 described,
@@ -75,7 +82,7 @@ final class ImpactSearch {
                 SampleSize.of(others),
                 fields,
                 parts,
-                StackTraces.of(group, failing, filteredTraces.filter()),
+                StackTraces.of(group, failing, newest, filteredTraces.filter()),
                 filteredTraces.warnings());
     }
 

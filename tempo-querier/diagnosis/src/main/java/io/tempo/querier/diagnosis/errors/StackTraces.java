@@ -1,7 +1,8 @@
 package io.tempo.querier.diagnosis.errors;
 
+import io.opentelemetry.proto.trace.v1.Span;
+import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.otlp.KeyValues;
-import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.search.SpanMatch;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.WeightedTrace;
@@ -25,6 +26,9 @@ final class StackTraces {
      */
     private static final int TRACES = 50;
 
+    /** The sample is smaller if stack traces as long as an example's would exceed this. */
+    private static final int MAX_BYTES = 2 << 20;
+
     /** A span and its logged exceptions. */
     private static final int SPANS_PER_TRACE = 3;
 
@@ -34,12 +38,16 @@ final class StackTraces {
 
     /** Returns the stack traces with different frames, the most frequent first. */
     static List<StackTrace> of(
-            ErrorGroup group, AttributeSampler.Picked failing, DiagnosisFilter time)
+            ErrorGroup group,
+            AttributeSampler.Picked failing,
+            TracesData example,
+            DiagnosisFilter time)
             throws InterruptedException {
         DiagnosisFilter spans =
                 time.everything().spans(group.filter(), " | select(event." + KEY + ")");
         Map<List<String>, StackTrace> byFrames = new LinkedHashMap<>();
-        for (WeightedTrace trace : search(failing, spans)) {
+        for (WeightedTrace trace :
+                failing.first(sampleSize(example)).search(spans, SPANS_PER_TRACE)) {
             trace.trace().spanSets().stream()
                     .flatMap(set -> set.spans().stream())
                     .map(span -> stackTraceOf(trace, span))
@@ -52,17 +60,15 @@ final class StackTraces {
                 .toList();
     }
 
-    /** Reads fewer traces if their stack traces exceed the memory limit of a search. */
-    private static List<WeightedTrace> search(
-            AttributeSampler.Picked failing, DiagnosisFilter spans) throws InterruptedException {
-        for (int traces = TRACES; traces > 0; traces /= 5) {
-            try {
-                return failing.first(traces).search(spans, SPANS_PER_TRACE);
-            } catch (AnswerTooLargeException _) {
-                // The next round reads fewer.
-            }
-        }
-        return List.of();
+    private static int sampleSize(TracesData example) {
+        int longest =
+                example.getResourceSpansList().stream()
+                        .flatMap(resource -> resource.getScopeSpansList().stream())
+                        .flatMap(scope -> scope.getSpansList().stream())
+                        .flatMap(span -> span.getEventsList().stream())
+                        .mapToInt(Span.Event::getSerializedSize)
+                        .reduce(1, Math::max);
+        return Math.clamp(MAX_BYTES / longest, 1, TRACES);
     }
 
     private static StackTrace stackTraceOf(WeightedTrace trace, SpanMatch span) {

@@ -464,9 +464,11 @@ class ErrorGroupsTest {
     }
 
     @Test
-    void stackTracesBeyondTheMemoryLimitComeFromASmallerSample() throws Exception {
+    void longStackTracesComeFromASmallerSample() throws Exception {
         String stack = "Overflow: deep" + "\n\tat shop.Tree.walk(Tree.java:1)".repeat(3000);
-        source.add(1000, 60, throwing("Overflow", "deep", stack)).withAnswerBytes(8 << 20);
-        assertThat(impact().stackTraces()).singleElement().matches(one -> one.text().equals(stack));
+        source.add(1000, 60, throwing("Overflow", "deep", stack));
+        assertThat(impact().stackTraces())
+                .singleElement()
+                .matches(one -> one.text().equals(stack) && one.traces() < 50);
     }
 }
