@@ -1,12 +1,14 @@
 package io.tempo.querier.frontend;
 
 import io.tempo.core.config.QueryFrontendConfig;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.memory.MemoryRefusedException;
 import io.tempo.core.search.AnswerTooLargeException;
 import io.tempo.core.traceql.TraceQlException;
 import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.SeriesLimitException;
 import io.tempo.querier.frontend.context.QueryContext;
+import io.tempo.querier.frontend.context.QueryTimeoutException;
 import io.tempo.querier.frontend.context.QueryWork;
 import io.tempo.querier.frontend.queue.FrontendMetrics;
 import io.tempo.querier.frontend.queue.QueueFullException;
@@ -16,7 +18,6 @@ import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.concurrent.CancellationException;
 
 /** Counts queries that have ended, and logs the slow ones. Thread-safe. */
@@ -54,13 +55,21 @@ final class QueryJournal {
                 clientsFault || failure == null && fast,
                 work,
                 again);
+        Duration slow = slo.durationSlo().isZero() ? SLOW : slo.durationSlo();
+        boolean isSlow = query.elapsedNanos() > slow.toNanos();
         if (failure == null) {
             metrics.outcomes().ended(work.caveats().partial().stream().findFirst());
+        } else if (failure instanceof QueryTimeoutException
+                // The server's write timeout looks like a client that has left.
+                || failure instanceof CancellationException && isSlow) {
+            // One that has run for most of its time may just ask for too much.
+            if (query.queuedNanos() > query.elapsedNanos() / 2) {
+                metrics.outcomes().failed("a query timed out, and had mostly waited for a querier");
+            }
         } else if (isServersFault(failure)) {
-            metrics.outcomes().failed(Objects.toString(failure.getMessage(), failure.toString()));
+            metrics.outcomes().failed(FileFailure.describe(failure));
         }
-        Duration slow = slo.durationSlo().isZero() ? SLOW : slo.durationSlo();
-        if (query.elapsedNanos() > slow.toNanos()) {
+        if (isSlow) {
             log.warn(
                     "slow query: op={} tenant={} seconds={} queued_seconds={} querier_seconds={} jobs={} "
                             + "completed={} blocks={} bytes={} spans={} peak_memory_bytes={} {} query={}",
