@@ -88,7 +88,9 @@ final class HttpReceiver implements HttpService {
                             .collect(Collectors.joining(" or "));
             String reason =
                     "unsupported Content-Type " + request.contentType() + ": expected " + known;
-            inlets.getFirst().failed(reason);
+            if (!request.isEmpty()) { // otherwise a health check
+                inlets.getFirst().failed(reason);
+            }
             return PlainText.of(HttpStatus.UNSUPPORTED_MEDIA_TYPE, reason);
         }
         WireFormat format = inlet.format();

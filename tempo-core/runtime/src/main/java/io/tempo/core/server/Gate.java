@@ -333,9 +333,9 @@ public final class Gate implements DecoratingHttpServiceFunction {
         return refuse(request, "token", refusal);
     }
 
-    /** Health checks and scanners use other methods. */
+    /** Health checks and scanners use other methods, or send no body. */
     private void countPush(Access access, HttpRequest request, RequestException refusal) {
-        if (access == Access.WRITE && request.method() == HttpMethod.POST) {
+        if (access == Access.WRITE && request.method() == HttpMethod.POST && !request.isEmpty()) {
             pushes.failed(refusal.getMessage());
         }
     }

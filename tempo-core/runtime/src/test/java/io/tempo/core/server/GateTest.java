@@ -323,10 +323,12 @@ class GateTest {
         startWithTokens();
         assertThat(post(Access.READ)).startsWith("401");
         assertThat(gate.refusedSenders()).isEmpty();
-        assertThat(post(Access.WRITE)).startsWith("401");
+        assertThat(client().blocking().post("/WRITE", "spans").status().code()).isEqualTo(401);
         assertThat(post(Access.WRITE, "authorization: Bearer wrong")).startsWith("401");
         assertThat(gate.refusedSenders().orElseThrow().requests()).isEqualTo(2);
-        assertThat(Outcomes.ofPushes(gate.metrics()).counts().failed()).isEqualTo(2);
+        assertThat(Outcomes.ofPushes(gate.metrics()).counts().failed())
+                .as("a request without a body is a health check")
+                .isOne();
     }
 
     @Test
