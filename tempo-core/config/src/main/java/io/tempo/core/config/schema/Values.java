@@ -316,7 +316,9 @@ public final class Values {
                 node instanceof YamlNode.Scalar s && !s.plain() && type != ValueType.STRING
                         ? " (write it without quotes)"
                         : "";
-        return new MismatchException(
-                node, "expected " + type.expected() + ", found " + YamlNode.describe(node) + hint);
+        // The message reaches logs and the status, so it must not quote credentials.
+        boolean isSecret = type == ValueType.SECRETMAP && node instanceof YamlNode.Scalar;
+        String found = isSecret ? "text" : YamlNode.describe(node);
+        return new MismatchException(node, "expected " + type.expected() + ", found " + found + hint);
     }
 }

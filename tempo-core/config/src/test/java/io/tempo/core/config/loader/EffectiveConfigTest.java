@@ -70,6 +70,14 @@ class EffectiveConfigTest {
     }
 
     @Test
+    void headersInTheWrongFormAreNotQuotedInTheError() {
+        String yaml = "overrides: {defaults: {metrics_generator: {remote_write_headers: Bearer hunter2}}}";
+        assertThatThrownBy(() -> Documents.load(yaml))
+                .hasMessageContaining("expected a mapping of names to text, found text")
+                .hasMessageNotContaining("hunter2");
+    }
+
+    @Test
     void credentialsInUrlsAndInUnsupportedKeysAreNotShown() {
         EffectiveConfig config =
                 Documents.load(
