@@ -1,11 +1,10 @@
 package io.tempo.app.cluster;
 
-import com.google.common.base.Throwables;
-
 import io.grpc.stub.StreamObserver;
 import io.tempo.app.clusterpb.InstanceReport;
 import io.tempo.app.clusterpb.ReportAccepted;
 import io.tempo.app.clusterpb.ReportsGrpc;
+import io.tempo.core.server.GrpcChannels;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,7 +54,7 @@ public final class ReportSender<R> implements AutoCloseable {
 
         @Override
         public void onError(Throwable failure) {
-            lastError = Throwables.getRootCause(failure).toString();
+            lastError = GrpcChannels.describe(failure);
             onCompleted();
         }
 

@@ -1,6 +1,5 @@
 package io.tempo.backend.remote;
 
-import com.google.common.base.Throwables;
 import com.linecorp.armeria.client.Endpoint;
 
 import io.grpc.Status;
@@ -168,15 +167,8 @@ public final class SchedulerClient implements JobSource, AutoCloseable {
         if (hasStandby && failure.getStatus().getCode() == Status.Code.UNAVAILABLE) {
             throw new StandbyException();
         }
-        String reason = failure == null ? "no address" : describe(failure);
+        String reason = failure == null ? "no address" : GrpcChannels.describe(failure);
         throw new IOException("backend-scheduler " + address.authority() + ": " + reason, failure);
-    }
-
-    /** One line for {@code /ready}; a status itself prints the stack trace of its cause. */
-    private static String describe(StatusRuntimeException failure) {
-        return failure.getCause() == null
-                ? failure.getMessage()
-                : failure.getMessage() + ": " + Throwables.getRootCause(failure);
     }
 
     /** All addresses of the name, the one that answered last first. */

@@ -1,5 +1,6 @@
 package io.tempo.core.server;
 
+import com.google.common.base.Throwables;
 import com.linecorp.armeria.client.ClientFactory;
 import com.linecorp.armeria.client.ClientFactoryBuilder;
 import com.linecorp.armeria.client.ClientFactoryOptions;
@@ -12,6 +13,7 @@ import com.linecorp.armeria.common.Scheme;
 import com.linecorp.armeria.common.SessionProtocol;
 import com.linecorp.armeria.common.auth.AuthToken;
 import com.linecorp.armeria.common.grpc.GrpcSerializationFormats;
+import com.linecorp.armeria.common.stream.ClosedStreamException;
 
 import io.grpc.Codec;
 import io.netty.channel.ChannelPipeline;
@@ -21,6 +23,7 @@ import io.tempo.core.tls.ClientTls;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
@@ -147,5 +150,18 @@ public final class GrpcChannels implements AutoCloseable {
     @Override
     public void close() {
         connections.close();
+    }
+
+    /** Why a call has failed, in a few words. A status itself prints its cause's stack trace. */
+    public static String describe(Throwable failure) {
+        String reason = failure.getClass().getSimpleName();
+        for (Throwable cause : Throwables.getCausalChain(failure)) {
+            reason =
+                    cause instanceof ClosedStreamException
+                            ? "the connection was closed, or pings went unanswered"
+                            : Objects.toString(cause.getMessage(), reason);
+        }
+        // Netty writes "finishConnect(..) failed with error(-111): Connection refused".
+        return reason.replaceFirst("^\\w+\\(\\.\\.\\) failed.*?: ", "");
     }
 }

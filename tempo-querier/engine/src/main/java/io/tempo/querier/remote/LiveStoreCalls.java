@@ -1,13 +1,12 @@
 package io.tempo.querier.remote;
 
 import com.google.common.util.concurrent.ListenableFuture;
-import com.linecorp.armeria.common.stream.ClosedStreamException;
 
-import io.grpc.StatusRuntimeException;
 import io.tempo.core.ingest.kafka.LiveStoreMember;
 import io.tempo.core.jobs.JobFailed;
 import io.tempo.core.jobs.RecentJob;
 import io.tempo.core.jobs.RecentJobOutcome;
+import io.tempo.core.server.GrpcChannels;
 import io.tempo.querier.job.FactTask;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
@@ -171,7 +170,7 @@ final class LiveStoreCalls implements AutoCloseable {
                 call.future.addListener(() -> ended.add(call), Runnable::run);
                 return;
             } catch (RuntimeException e) {
-                unreachable(member, e.toString());
+                unreachable(member, GrpcChannels.describe(e));
             }
         }
     }
@@ -187,7 +186,7 @@ final class LiveStoreCalls implements AutoCloseable {
         try {
             outcome = JobExecution.checkFeatures(job, call.future.get());
         } catch (ExecutionException e) {
-            unreachable(call.member, reason(e.getCause()));
+            unreachable(call.member, GrpcChannels.describe(e.getCause()));
             return false;
         }
         client.reached(call.member);
@@ -202,20 +201,6 @@ final class LiveStoreCalls implements AutoCloseable {
                 yield false;
             }
         };
-    }
-
-    private static String reason(Throwable failure) {
-        if (failure instanceof StatusRuntimeException status) {
-            String description = status.getStatus().getDescription();
-            Throwable cause = status.getStatus().getCause();
-            if (cause instanceof ClosedStreamException) {
-                return "the connection was closed";
-            }
-            return status.getStatus().getCode()
-                    + (description == null ? "" : ": " + description)
-                    + (cause == null ? "" : ": " + cause.getMessage());
-        }
-        return failure.toString();
     }
 
     private boolean take(LiveStoreMember member, RecentJobOutcome outcome) {

@@ -165,6 +165,17 @@ final class LiveStoresTest extends LiveStoresFixture {
     }
 
     @Test
+    void aRefusedConnectionIsReportedWithoutJavaNames() throws Exception {
+        TestLiveStore a = full("a", "");
+        ownedBy(a);
+        a.stopListening();
+        querier(settings("", LONG, LONG));
+        assertThat(kit.unreadable("{ }"))
+                .anyMatch(text -> text.contains(a.member().address() + ": Connection refused"))
+                .noneMatch(text -> text.contains("Exception"));
+    }
+
+    @Test
     void aPartitionThatNobodyHasIsNamed() throws Exception {
         TestLiveStore a = full("a", "");
         owners =

@@ -154,6 +154,11 @@ final class TestLiveStore implements RecentPartitions, AutoCloseable {
         return partitions.size();
     }
 
+    /** Returns when connections are refused. */
+    void stopListening() {
+        server.stop().join();
+    }
+
     /** Goes without a word, as a crash would: connections break. */
     void kill() {
         server.stop();

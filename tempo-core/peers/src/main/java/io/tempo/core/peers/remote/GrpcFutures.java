@@ -2,13 +2,11 @@ package io.tempo.core.peers.remote;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import com.linecorp.armeria.client.UnprocessedRequestException;
-import com.linecorp.armeria.common.stream.ClosedStreamException;
 
 import io.grpc.Status;
 import io.netty.channel.ConnectTimeoutException;
 
 import java.net.ConnectException;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 
@@ -31,19 +29,6 @@ final class GrpcFutures {
                 Runnable::run);
         result.whenComplete((_, _) -> call.cancel(true));
         return result;
-    }
-
-    /** A failure in a few words. */
-    static String reason(Throwable failure) {
-        Throwable root = failure;
-        while (root.getCause() != null) {
-            root = root.getCause();
-        }
-        // Netty writes "finishConnect(..) failed with error(-111): Connection refused".
-        return root instanceof ClosedStreamException
-                ? "the connection was closed, or pings went unanswered"
-                : Objects.toString(root.getMessage(), root.getClass().getSimpleName())
-                        .replaceFirst("^\\w+\\(\\.\\.\\) failed.*: ", "");
     }
 
     static boolean isTimeout(Throwable failure) {

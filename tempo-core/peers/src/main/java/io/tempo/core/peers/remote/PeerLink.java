@@ -123,7 +123,7 @@ final class PeerLink {
 
     /** Records that a call has failed; returns the reason in a few words. */
     String failed(Throwable failure) {
-        String reason = GrpcFutures.reason(failure);
+        String reason = GrpcChannels.describe(failure);
         markUnreachable(reason);
         return reason;
     }
