@@ -3,6 +3,10 @@ package io.tempo.app.cluster;
 import io.tempo.app.clusterpb.Symptom.Kind;
 
 import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Describes instances and their symptoms, for problems and hints. */
@@ -10,10 +14,30 @@ final class InstanceTexts {
 
     private static final int MAX_NAMES = 3;
 
+    /** A Java exception as libraries quote it. The group is its name without the suffix. */
+    private static final Pattern EXCEPTION =
+            Pattern.compile(
+                    "\\b(?:[a-z]\\w*\\.){2,}(?:\\w+\\$)*([A-Z]\\w*?)(?:Exception|Error)\\b(: )?");
+
+    /** These say nothing that their messages do not. */
+    private static final Set<String> WRAPPERS =
+            Set.of("IO", "UncheckedIO", "Runtime", "Execution", "Completion", "Kafka");
+
     private InstanceTexts() {}
 
+    /** A symptom's detail as part of a sentence, with words in place of the names of exceptions. */
     static String detail(Instance one, Kind kind) {
-        return one.symptom(kind).orElseThrow().getDetail().replaceFirst("\\.$", "");
+        String detail = one.symptom(kind).orElseThrow().getDetail().replaceFirst("\\.$", "");
+        return EXCEPTION.matcher(detail).replaceAll(InstanceTexts::words);
+    }
+
+    private static String words(MatchResult exception) {
+        String name = exception.group(1);
+        String words = name.replaceAll("(?<=.)(?=[A-Z][a-z])", " ").toLowerCase(Locale.ROOT);
+        if (exception.group(2) == null) {
+            return words + " error";
+        }
+        return WRAPPERS.contains(name) ? "" : words + ": ";
     }
 
     static String longest(List<Instance> some, Kind kind) {

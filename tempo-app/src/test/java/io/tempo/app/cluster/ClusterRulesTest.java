@@ -392,6 +392,21 @@ class ClusterRulesTest {
                         "Background work keeps failing on backend-scheduler: DELETE got 403.");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "java.io.IOException: java.net.UnknownHostException: kafka, unknown host: kafka",
+        "java.lang.OutOfMemoryError: Java heap space, out of memory: Java heap space",
+        "io.netty.channel.Channel$ConnectTimeoutException, connect timeout error",
+        "javax.net.ssl.SSLHandshakeException: expired, ssl handshake: expired",
+        "java.lang.RuntimeException, runtime error",
+        "tenant shop.SyntaxErrors has none, tenant shop.SyntaxErrors has none"
+    })
+    void aProblemHasWordsInsteadOfExceptionNames(String reason, String expected) {
+        Outcomes task = Outcomes.addTask("poller", nodes.get("querier").metrics);
+        pass(60, () -> task.failed("polling failed: " + reason));
+        assertThat(problems("cause").getFirst()).endsWith(": polling failed: " + expected + ".");
+    }
+
     private static void count(Outcomes work, int failed, int succeeded) {
         for (int i = 0; i < failed + succeeded; i++) {
             work.ended(i < failed ? Optional.of("a reason") : Optional.empty());
