@@ -3,12 +3,15 @@ package io.tempo.app.cluster;
 import static io.tempo.app.cluster.InstanceTexts.names;
 import static io.tempo.app.cluster.InstanceTexts.targets;
 
+import com.google.common.collect.Comparators;
+
 import io.tempo.app.clusterpb.Setting;
 import io.tempo.app.clusterpb.Setting.Subject;
 import io.tempo.core.config.Target;
 import io.tempo.core.model.GoDuration;
 
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -50,23 +53,12 @@ final class Disagreements {
                             600,
                             "A replica that runs can be taken for missing."));
 
-    /** The instances with one value. */
-    private record Group(Setting setting, List<Instance> instances) {
-        /** For how long the value has been in use. */
-        long seconds() {
-            long longest = 0;
-            for (Instance one : instances) {
-                for (Setting own : one.report().getSettingsList()) {
-                    if (own.getSubject() == setting.getSubject()) {
-                        longest =
-                                Math.max(
-                                        longest,
-                                        one.report().getUptimeSeconds()
-                                                - own.getChangedAtUptimeSeconds());
-                    }
-                }
-            }
-            return longest;
+    /** The instances with one value, and for how long it has been in use. */
+    private record Group(Setting setting, List<Instance> instances, long seconds) {
+        Group plus(Group other) {
+            List<Instance> both =
+                    Stream.concat(instances.stream(), other.instances.stream()).toList();
+            return new Group(setting, both, Math.max(seconds, other.seconds));
         }
 
         /** Leaves out the key if it is the one that was named before. */
@@ -111,10 +103,12 @@ final class Disagreements {
         for (Instance one : view.where(Instance::runs)) {
             for (Setting setting : one.report().getSettingsList()) {
                 if (setting.getSubject() == rule.subject) {
-                    byValue.computeIfAbsent(
-                                    setting.getValue(), _ -> new Group(setting, new ArrayList<>()))
-                            .instances
-                            .add(one);
+                    long seconds =
+                            one.report().getUptimeSeconds() - setting.getChangedAtUptimeSeconds();
+                    byValue.merge(
+                            setting.getValue(),
+                            new Group(setting, List.of(one), seconds),
+                            Group::plus);
                 }
             }
         }
@@ -137,20 +131,18 @@ final class Disagreements {
     }
 
     private static boolean isShortestOnFrontends(List<Group> groups) {
-        Duration longestOfFrontends =
-                polls(groups, true).max(Comparator.naturalOrder()).orElse(Duration.ZERO);
-        return polls(groups, false).allMatch(poll -> poll.compareTo(longestOfFrontends) >= 0);
-    }
-
-    private static Stream<Duration> polls(List<Group> groups, boolean ofFrontends) {
-        return groups.stream()
-                .filter(
-                        group ->
-                                group.instances.stream()
-                                        .anyMatch(
-                                                one ->
-                                                        (one.target() == Target.QUERY_FRONTEND)
-                                                                == ofFrontends))
-                .map(group -> GoDuration.parse(group.setting.getValue()));
+        Duration longestOfFrontends = Duration.ZERO;
+        Duration shortestOfOthers = ChronoUnit.FOREVER.getDuration();
+        for (Group group : groups) {
+            Duration poll = GoDuration.parse(group.setting.getValue());
+            for (Instance one : group.instances) {
+                if (one.target() == Target.QUERY_FRONTEND) {
+                    longestOfFrontends = Comparators.max(longestOfFrontends, poll);
+                } else {
+                    shortestOfOthers = Comparators.min(shortestOfOthers, poll);
+                }
+            }
+        }
+        return longestOfFrontends.compareTo(shortestOfOthers) <= 0;
     }
 }

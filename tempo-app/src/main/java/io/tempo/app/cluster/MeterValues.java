@@ -2,7 +2,6 @@ package io.tempo.app.cluster;
 
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Tags;
 
 import java.util.Collection;
@@ -45,15 +44,10 @@ final class MeterValues {
 
     /** Of the series that have these labels. */
     double sum(String name, Tags labels) {
-        double sum = 0;
-        for (Meter meter : series(name)) {
-            boolean matches = true;
-            for (Tag label : labels) {
-                matches &= label.getValue().equals(meter.getId().getTag(label.getKey()));
-            }
-            sum += matches ? value(meter) : 0;
-        }
-        return sum;
+        return series(name).stream()
+                .filter(meter -> labels.stream().allMatch(meter.getId().getTags()::contains))
+                .mapToDouble(MeterValues::value)
+                .sum();
     }
 
     /** NaN without a series, so that each comparison with a threshold is false. */

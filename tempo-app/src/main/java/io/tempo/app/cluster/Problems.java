@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -44,6 +43,15 @@ final class Problems {
 
     private static final Set<String> READ_PATH =
             Set.of("kafka", "storage", "all", "query-frontend", "querier", "live-store");
+
+    /** The component without which another one is unready. */
+    private static final Map<Target, Target> NEEDS =
+            Map.of(
+                    Target.QUERY_FRONTEND,
+                    Target.QUERIER,
+                    Target.BACKEND_WORKER,
+                    Target.BACKEND_SCHEDULER);
+
     private final ClusterView view;
     private final List<Problem> recent;
     private final Outages outages;
@@ -64,7 +72,7 @@ final class Problems {
         Problems problems = new Problems(view, recent);
         problems.outages.kafkaProblem(now).ifPresent(problems.found::add);
         problems.outages.bucketProblem().ifPresent(problems.found::add);
-        view.components().forEach(problems::addMissing);
+        view.gone().forEach(problems::addMissing);
         problems.addLost();
         problems.addCrashing();
         problems.addStandby();
@@ -74,29 +82,12 @@ final class Problems {
         return problems.found;
     }
 
-    /** The component without which another one is unready. */
-    private static Optional<Target> needs(Target target) {
-        return Optional.ofNullable(
-                Map.of(
-                                Target.QUERY_FRONTEND,
-                                Target.QUERIER,
-                                Target.BACKEND_WORKER,
-                                Target.BACKEND_SCHEDULER)
-                        .get(target));
-    }
-
     private void addMissing(Component component) {
         Target target = component.target();
-        if (!component.isRequired() || !view.isGone(target)) {
-            return;
-        }
         long seconds = view.silentSeconds().get(target);
         boolean isAwaited =
                 view.instances().stream()
-                        .anyMatch(
-                                one ->
-                                        isUnready(one)
-                                                && needs(one.target()).equals(Optional.of(target)));
+                        .anyMatch(one -> isUnready(one) && NEEDS.get(one.target()) == target);
         if (seconds >= MISSING_SECONDS || isAwaited) {
             found.add(
                     new Problem(
@@ -231,13 +222,10 @@ final class Problems {
         boolean bucket = outages.ofBucket();
         boolean isCutOff = (kafka && one.has(Kind.KAFKA)) || (bucket && one.has(Kind.BUCKET));
         boolean isOut = isCutOff || isUnready(one) || one.report().getStarting();
+        boolean waits = NEEDS.containsKey(one.target()) && isBlamed(NEEDS.get(one.target()));
         return switch (kind) {
-            case UNREADY ->
-                    isCutOff
-                            || needs(one.target()).filter(this::isBlamed).isPresent()
-                            || (bucket && one.target() == Target.BACKEND_WORKER);
-            case FAILING_TASK ->
-                    isOut || bucket || needs(one.target()).filter(this::isBlamed).isPresent();
+            case UNREADY -> isCutOff || waits || (bucket && one.target() == Target.BACKEND_WORKER);
+            case FAILING_TASK -> isOut || bucket || waits;
             case FAILING_QUERIES ->
                     Stream.concat(found.stream(), recent.stream()).anyMatch(Problems::failsQueries);
             case REFUSED_SPANS, MEMORY -> isOut;

@@ -97,11 +97,7 @@ final class MergeQueue {
 
         /** Tenants with many blocks, whose queries suffer most, come first. */
         int urgency() {
-            return blocks + inputs();
-        }
-
-        int inputs() {
-            return merges.stream().mapToInt(merge -> merge.inputs.size()).sum();
+            return blocks + merges.stream().mapToInt(merge -> merge.inputs.size()).sum();
         }
     }
 
