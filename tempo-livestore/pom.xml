@@ -18,6 +18,7 @@
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-storage</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-runtime</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-kafka</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>com.google.jimfs</groupId><artifactId>jimfs</artifactId><scope>test</scope></dependency>
   </dependencies>
 
 </project>

@@ -317,7 +317,13 @@ public final class Distributor {
                 truncated = truncate(tenant, batch, limits.apply(tenant).maxAttributeBytes(), counts);
             }
             try {
-                return receipt(sink.push(tenant, truncated));
+                PushResult stored = sink.push(tenant, truncated);
+                for (PushResult.Refusal refusal : stored.refusals()) {
+                    if (refusal.reason().equals(PushResult.INVALID_TENANT)) {
+                        throw new RequestException(Status.Code.INVALID_ARGUMENT, refusal.message());
+                    }
+                }
+                return receipt(stored);
             } catch (IngestBackpressureException e) {
                 tenantLimit = e.tenantLimit();
                 throw new RequestException(Status.Code.UNAVAILABLE, e.getMessage(), e.retryAfter());

@@ -13,6 +13,9 @@ public record PushResult(List<Refusal> refusals) {
     /** All spans are stored. */
     public static final PushResult ALL_STORED = new PushResult(List.of());
 
+    /** The reason of a refusal of all spans, because their tenant's id cannot be stored. */
+    public static final String INVALID_TENANT = "invalid_tenant";
+
     public PushResult {
         refusals = List.copyOf(refusals);
     }
