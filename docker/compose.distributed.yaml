@@ -146,7 +146,7 @@ services:
     command: ["--config.file=/etc/prometheus/prometheus.yml", "--enable-feature=exemplar-storage"]
     volumes:
       - ./prometheus.yaml:/etc/prometheus/prometheus.yml:ro
-      - ../monitoring/alerts.yaml:/etc/prometheus/alerts.yaml:ro
+      - ./helm/monitoring/alerts.yaml:/etc/prometheus/alerts.yaml:ro
     ports: ["127.0.0.1:9090:9090"]
 
   grafana:
@@ -159,7 +159,7 @@ services:
     volumes:
       - ./grafana/distributed.yaml:/etc/grafana/provisioning/datasources/tempo.yaml:ro
       - ./grafana/dashboards.yaml:/etc/grafana/provisioning/dashboards/tempo.yaml:ro
-      - ../monitoring/dashboard.json:/etc/grafana/dashboards/tempo.json:ro
+      - ./helm/monitoring/dashboard.json:/etc/grafana/dashboards/tempo.json:ro
     ports: ["127.0.0.1:3000:3000"]
 
 volumes:

@@ -1,4 +1,4 @@
-# Loads monitoring/dashboard.json in compose.distributed.yaml.
+# Loads docker/helm/monitoring/dashboard.json in compose.distributed.yaml.
 apiVersion: 1
 providers:
   - name: tempo

@@ -1,5 +1,5 @@
 # For "promtool test rules": exactly these alerts fire on these series.
-rule_files: [../../../../../../monitoring/alerts.yaml]
+rule_files: [../../../../../../docker/helm/monitoring/alerts.yaml]
 evaluation_interval: 1m
 tests:
   - interval: 1m

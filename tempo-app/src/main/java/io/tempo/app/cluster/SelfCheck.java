@@ -30,7 +30,7 @@ import java.util.function.Supplier;
 
 /**
  * Builds the reports of a process from its readiness and metrics, without I/O. The thresholds are
- * those of {@code monitoring/alerts.yaml}. Thread-safe.
+ * those of {@code docker/helm/monitoring/alerts.yaml}. Thread-safe.
  */
 public final class SelfCheck {
 

@@ -36,7 +36,9 @@ final class StatusSourcesTest {
     /** The number after the last {@code >} in the expression of a shipped alert. */
     static double threshold(String alert) throws IOException {
         String rule =
-                find("(?s)alert: " + alert + "\n(.*?)labels:", read("monitoring/alerts.yaml"))
+                find(
+                                "(?s)alert: " + alert + "\n(.*?)labels:",
+                                read("docker/helm/monitoring/alerts.yaml"))
                         .getFirst();
         return Double.parseDouble(find("> ([\\d.]+)", rule).getLast());
     }
@@ -63,7 +65,7 @@ final class StatusSourcesTest {
     void eachAlertHasAProblemOrAnExemption() throws IOException {
         assertThat(find("`(Tempo[A-Z]\\w+)`", read("docs/status.md")))
                 .containsExactlyInAnyOrderElementsOf(
-                        find("alert: (\\w+)", read("monitoring/alerts.yaml")));
+                        find("alert: (\\w+)", read("docker/helm/monitoring/alerts.yaml")));
     }
 
     @Test

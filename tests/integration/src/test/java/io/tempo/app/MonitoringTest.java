@@ -43,11 +43,14 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** A real Prometheus scrapes a cluster and runs every expression of {@code monitoring/}. */
+/**
+ * A real Prometheus scrapes a cluster and runs every expression of {@code docker/helm/monitoring/}.
+ */
 @Timeout(600)
 final class MonitoringTest {
 
-    private static final Path ALERTS = Checkout.find("monitoring/alerts.yaml").orElseThrow();
+    private static final Path ALERTS =
+            Checkout.find("docker/helm/monitoring/alerts.yaml").orElseThrow();
     private static final Path RESOURCES = Path.of("src", "test", "resources", "monitoring");
     private static final Pattern METRIC = Pattern.compile("\\b(tempo|tempodb|jvm|process)_\\w+");
     private static final Pattern HELP =

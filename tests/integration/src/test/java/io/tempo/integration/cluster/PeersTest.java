@@ -208,7 +208,7 @@ class PeersTest {
     }
 
     private static void checkMetricsOfDashboardAndAlerts(TempoClient client) throws Exception {
-        Path alerts = Checkout.find("monitoring/alerts.yaml").orElseThrow();
+        Path alerts = Checkout.find("docker/helm/monitoring/alerts.yaml").orElseThrow();
         String used =
                 Files.readString(alerts)
                         + Files.readString(alerts.resolveSibling("dashboard.json"));
