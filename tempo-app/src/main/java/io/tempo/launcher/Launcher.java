@@ -1,5 +1,6 @@
 package io.tempo.launcher;
 
+import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.net.URISyntaxException;
@@ -77,9 +78,21 @@ public final class Launcher {
         List<String> command = command(javaHome, options, classPath, arguments);
         // First, so that a program that starts the launcher can name itself instead.
         command.add(1, "-Dtempo.launcher.pid=" + ProcessHandle.current().pid());
+        if (File.separatorChar == '\\') {
+            command.subList(1, command.size()).replaceAll(Launcher::quotedForWindows);
+        }
         ProcessBuilder child = new ProcessBuilder(command);
         child.environment().putAll(variables());
         return child;
+    }
+
+    /**
+     * A Windows process gets one line, which its C runtime splits. {@link ProcessBuilder} escapes
+     * no quotes in it, and without quotes Java would replace {@code *} by the names of files.
+     */
+    static String quotedForWindows(String argument) {
+        // Backslashes are special only before a quote, including the closing one.
+        return '"' + argument.replaceAll("(\\\\++)(?=\"|\\z)", "$1$1").replace("\"", "\\\"") + '"';
     }
 
     private static List<String> command(

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
@@ -15,6 +17,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /** The image's entrypoint, with a {@code java} that prints the server's command line. */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs sh")
 final class EntrypointTest {
 
     @TempDir private Path folder;

@@ -128,7 +128,9 @@ final class RequestFiles {
         List<Path> oldestFirst;
         try (Stream<Path> listing = Files.list(folder)) {
             oldestFirst =
-                    listing.sorted(Comparator.comparingLong(path -> path.toFile().lastModified()))
+                    // Desktops leave files such as .DS_Store.
+                    listing.filter(path -> !path.getFileName().toString().startsWith("."))
+                            .sorted(Comparator.comparingLong(path -> path.toFile().lastModified()))
                             .toList();
         }
         for (Path path : oldestFirst) {

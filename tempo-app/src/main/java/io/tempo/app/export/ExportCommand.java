@@ -14,6 +14,7 @@ import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.ExitCodes;
 import io.tempo.app.terminal.Notices;
 import io.tempo.app.terminal.Quantity;
+import io.tempo.app.terminal.QueryFileOption;
 import io.tempo.app.terminal.StandardOutput;
 import io.tempo.app.terminal.TimeOptions;
 import io.tempo.app.terminal.TimeRange;
@@ -75,6 +76,8 @@ public final class ExportCommand implements Callable<Integer> {
                 "or trace IDs, which are looked up in all stored time; last for the newest request"
             })
     private List<String> selection = new ArrayList<>();
+
+    @Mixin QueryFileOption queryFile;
 
     @Option(
             names = "--format",

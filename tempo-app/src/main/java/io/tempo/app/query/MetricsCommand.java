@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.client.ApiRequest;
 import io.tempo.app.terminal.Cells;
+import io.tempo.app.terminal.QueryFileOption;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.app.terminal.TimeExpression;
 import io.tempo.app.terminal.TimeOptions;
@@ -30,6 +31,8 @@ final class MetricsCommand extends ApiCommand {
             paramLabel = "QUERY",
             description = "such as '{ status = error } | rate() by (resource.service.name)'")
     private String query;
+
+    @Mixin QueryFileOption queryFile;
 
     @Mixin private TimeOptions times;
 

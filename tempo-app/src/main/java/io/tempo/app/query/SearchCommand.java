@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tempo.app.client.ApiRequest;
 import io.tempo.app.client.TempoApi;
 import io.tempo.app.terminal.CommandFailedException;
+import io.tempo.app.terminal.QueryFileOption;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.app.terminal.TimeOptions;
 import io.tempo.core.cause.DetailsHint;
@@ -36,6 +37,8 @@ final class SearchCommand extends ApiCommand {
                     "TraceQL, such as '{ status = error && duration > 1s }'; or words, key=value or"
                             + " a line with a trace id (default: all traces)")
     private String query = "{ }";
+
+    @Mixin QueryFileOption queryFile;
 
     @Mixin private TimeOptions times;
 

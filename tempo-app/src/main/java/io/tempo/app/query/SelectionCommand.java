@@ -3,6 +3,7 @@ package io.tempo.app.query;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.app.client.ApiRequest;
+import io.tempo.app.terminal.QueryFileOption;
 import io.tempo.app.terminal.TimeOptions;
 import io.tempo.app.terminal.TimeRange;
 
@@ -17,6 +18,8 @@ abstract class SelectionCommand extends ApiCommand {
             arity = "0..1",
             description = "only the traces that this TraceQL query finds")
     private String query;
+
+    @Mixin QueryFileOption queryFile;
 
     @Mixin TimeOptions times;
 

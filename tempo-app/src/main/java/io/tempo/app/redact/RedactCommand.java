@@ -13,6 +13,7 @@ import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.ExitCodes;
 import io.tempo.app.terminal.Notices;
+import io.tempo.app.terminal.QueryFileOption;
 import io.tempo.app.terminal.TimeExpression;
 import io.tempo.app.terminal.TimeRange;
 
@@ -56,6 +57,8 @@ public final class RedactCommand implements Callable<Integer> {
             arity = "0..*",
             description = "trace ids, or one TraceQL query such as '{ span.user.id = \"7\" }'")
     private List<String> traces = new ArrayList<>();
+
+    @Mixin QueryFileOption queryFile;
 
     @Option(
             names = "--start",

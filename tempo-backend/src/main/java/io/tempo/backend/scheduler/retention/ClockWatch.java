@@ -37,8 +37,8 @@ final class ClockWatch {
         Duration jump = Duration.between(last.plusNanos(nanos - lastNanos), now);
         if (jump.abs().compareTo(TOLERANCE) > 0) {
             LOG.warn(
-                    "the clock jumped from {} to {}; retention by age is paused for an hour. Check"
-                            + " this host's time synchronization",
+                    "the clock jumped from {} to {}; retention by age is paused for an hour. Unless"
+                            + " this host was asleep, check its time synchronization",
                     now.minus(jump),
                     now);
             distrusted = true;

@@ -82,6 +82,11 @@ public final class DurableFiles {
     }
     /** Renames a file atomically, replacing the target. The directory is not forced. */
     static void replace(Path source, Path target) throws IOException {
+        replace(source, target, () -> {});
+    }
+
+    /** Likewise; {@code closeReaders} runs whenever the target is in use. */
+    static void replace(Path source, Path target, Runnable closeReaders) throws IOException {
         for (int attempt = 1; ; attempt++) {
             try {
                 Files.move(
@@ -95,6 +100,7 @@ public final class DurableFiles {
                 if (!isWindows(target) || attempt == REPLACE_ATTEMPTS) {
                     throw e;
                 }
+                closeReaders.run();
                 LockSupport.parkNanos(REPLACE_PAUSE.toNanos());
             }
         }

@@ -364,7 +364,7 @@ public final class LocalObjectStore implements ObjectStore {
             try {
                 guard.check();
                 DurableFiles.createDirectories(target.getParent());
-                DurableFiles.replace(source, target);
+                DurableFiles.replace(source, target, () -> openFiles.close(target));
                 DurableFiles.forceDirectory(target.getParent());
                 return;
             } catch (NoSuchFileException e) {

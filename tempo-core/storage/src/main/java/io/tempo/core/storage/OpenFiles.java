@@ -8,6 +8,7 @@ import com.github.benmanes.caffeine.cache.Scheduler;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 
@@ -44,6 +45,18 @@ final class OpenFiles implements AutoCloseable {
     /** Forgets a channel that was found closed. */
     void forget(LocalRangeReader reader, FileChannel channel) {
         channels.asMap().remove(reader, channel);
+    }
+
+    /** Closes a file, which Windows cannot replace while it is open. */
+    void close(Path file) {
+        channels.asMap()
+                .forEach(
+                        (reader, channel) -> {
+                            if (reader.path().equals(file)) {
+                                forget(reader, channel);
+                                close(reader, channel, RemovalCause.EXPLICIT);
+                            }
+                        });
     }
 
     @Override

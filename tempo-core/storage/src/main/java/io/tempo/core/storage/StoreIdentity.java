@@ -37,11 +37,19 @@ public final class StoreIdentity implements LocalObjectStore.Guard {
      */
     private static final int ROUNDS_WITHOUT_NOTE = 15;
 
+    /** Stands for the key of a folder on Windows, which has none. */
+    private static final Object NO_KEY = new Object();
+
+    /** For how long such a folder is taken to be the same. */
+    private static final long KEYLESS_NANOS = 1_000_000_000;
+
     private final Path root;
     private final Optional<Path> note;
 
     /** The file key of the folder that was last found to be the store; null if there is none. */
     private volatile Object folder;
+
+    private volatile long identifiedNanos;
 
     // Guarded by this.
     /** The store's id; empty if it has none, as a read-only store of an earlier version. */
@@ -68,7 +76,9 @@ public final class StoreIdentity implements LocalObjectStore.Guard {
     @Override
     public void check() throws IOException {
         Object known = folder;
-        if (known == null || !known.equals(fileKey())) {
+        Object key = fileKey();
+        boolean isRecent = System.nanoTime() - identifiedNanos < KEYLESS_NANOS;
+        if (known == null || !known.equals(key) || (key == NO_KEY && !isRecent)) {
             identify();
         }
     }
@@ -102,6 +112,7 @@ public final class StoreIdentity implements LocalObjectStore.Guard {
             LOG.warn("{} has been replaced, and is used as the store from now on", root);
         }
         id = found;
+        identifiedNanos = System.nanoTime();
         folder = key;
         if (!id.equals(expected)) {
             writeNote();
@@ -212,10 +223,11 @@ public final class StoreIdentity implements LocalObjectStore.Guard {
         }
     }
 
-    /** Null if the folder is missing, or if the file system has no keys. */
+    /** Null if the folder is missing. */
     private Object fileKey() throws IOException {
         try {
-            return Files.readAttributes(root, BasicFileAttributes.class).fileKey();
+            Object key = Files.readAttributes(root, BasicFileAttributes.class).fileKey();
+            return key == null ? NO_KEY : key;
         } catch (NoSuchFileException e) {
             return null;
         }

@@ -16,6 +16,8 @@ import io.tempo.core.storage.VersionedObject;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -368,6 +370,7 @@ public abstract class ObjectStoreContract {
     }
 
     @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "a file that is read without pause cannot be replaced")
     void readersSeeAWholeObjectWhileItIsReplacedAndDeleted() throws Exception {
         byte[][] versions = new byte[4][];
         for (int i = 0; i < versions.length; i++) {

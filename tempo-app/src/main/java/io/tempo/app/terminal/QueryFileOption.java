@@ -1,0 +1,67 @@
+package io.tempo.app.terminal;
+
+import io.tempo.core.files.FileFailure;
+
+import picocli.CommandLine.IParameterPreprocessor;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+
+import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Stack;
+
+/**
+ * Puts the text of a file in the place of a command's query. On Windows, Java turns the characters
+ * of an argument that are outside the code page into question marks.
+ */
+public final class QueryFileOption implements IParameterPreprocessor {
+
+    private static final long MAX_BYTES = 16 << 20;
+
+    @Option(
+            names = "--query-file",
+            paramLabel = "FILE",
+            preprocessor = QueryFileOption.class,
+            description = "read the query from a file in UTF-8")
+    @SuppressWarnings("unused") // the preprocessor takes the value
+    private String file;
+
+    @Override
+    @SuppressWarnings("JdkObsolete") // picocli's interface
+    public boolean preprocess(
+            Stack<String> arguments,
+            CommandSpec command,
+            ArgSpec option,
+            Map<String, Object> info) {
+        if (arguments.isEmpty()) {
+            return false;
+        }
+        String name = arguments.pop();
+        String problem;
+        try {
+            Path path = Path.of(name);
+            String query =
+                    Files.size(path) > MAX_BYTES
+                            ? ""
+                            : Files.readString(path).replace("\uFEFF", "").strip();
+            if (!query.isEmpty()) {
+                // Words to leave out begin with a dash, as options do.
+                arguments.push(query.startsWith("-") ? " " + query : query);
+                return true;
+            }
+            problem = name + " is empty or larger than 16 MiB; expected a query";
+        } catch (CharacterCodingException e) {
+            problem = name + " is not in UTF-8; save it in that encoding";
+        } catch (IOException | InvalidPathException e) {
+            problem = FileFailure.describe(e);
+        }
+        throw new ParameterException(
+                command.commandLine(), "--query-file: " + Cells.clean(problem));
+    }
+}
