@@ -80,6 +80,7 @@ final class HttpReceiver implements HttpService {
                     HttpStatus.METHOD_NOT_ALLOWED,
                     "spans are sent by POST, not " + request.method());
         }
+        boolean isPush = !request.isEmpty(); // otherwise a health check
         Inlet inlet = inlet(request);
         if (inlet == null) {
             String known =
@@ -88,7 +89,7 @@ final class HttpReceiver implements HttpService {
                             .collect(Collectors.joining(" or "));
             String reason =
                     "unsupported Content-Type " + request.contentType() + ": expected " + known;
-            if (!request.isEmpty()) { // otherwise a health check
+            if (isPush) {
                 inlets.getFirst().failed(reason);
             }
             return PlainText.of(HttpStatus.UNSUPPORTED_MEDIA_TYPE, reason);
@@ -108,11 +109,13 @@ final class HttpReceiver implements HttpService {
                                 (receipt, failure) ->
                                         failure == null
                                                 ? respond(format.accepted(receipt), null)
-                                                : refuse(inlet.failed(refusal(failure)), format)));
+                                                : refuse(refusal(failure, inlet, isPush), format)));
     }
 
-    private RequestException refusal(Throwable failure) {
-        return RequestException.of(RequestException.namingLimit(failure, limitKey), log);
+    private RequestException refusal(Throwable failure, Inlet inlet, boolean isPush) {
+        RequestException refusal =
+                RequestException.of(RequestException.namingLimit(failure, limitKey), log);
+        return isPush ? inlet.failed(refusal) : refusal;
     }
 
     private Inlet inlet(HttpRequest request) {

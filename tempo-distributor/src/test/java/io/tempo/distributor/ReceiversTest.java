@@ -443,6 +443,7 @@ class ReceiversTest {
         post(JSON, new byte[] {1, 2, 3});
         post("text/plain", new byte[1]);
         post("text/plain", new byte[0]); // a health check
+        post(PROTOBUF, new byte[0], "Content-Encoding", "unknown");
         post(PROTOBUF, new byte[MAX_BODY + 1]);
 
         Outcomes.Counts after = distributor.pushes().counts();
