@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Builds the reports of a process from its readiness and metrics, without I/O. The thresholds are
@@ -115,7 +116,11 @@ public final class SelfCheck {
             LongSupplier cpuNanos,
             Duration cycle) {}
 
-    /** The counters and the lag at some uptime. */
+    /**
+     * The counters and the lag at some uptime.
+     *
+     * @param refusals of the {@link #REFUSAL_WINDOW} before it, however few
+     */
     private record Sample(
             Duration uptime,
             long cpuNanos,
@@ -123,10 +128,11 @@ public final class SelfCheck {
             double refused,
             double lagSeconds,
             SpanCounts spans,
+            List<TenantRefusal> refusals,
             OutcomeCheck.Requests requests) {
 
-        double secondsSince(Sample old) {
-            return Math.max(1, uptime.minus(old.uptime).toMillis() / 1e3);
+        double secondsUntil(Duration later) {
+            return Math.max(1, later.minus(uptime).toMillis() / 1e3);
         }
     }
 
@@ -174,6 +180,7 @@ public final class SelfCheck {
                         0,
                         0,
                         SpanCounts.NONE,
+                        List.of(),
                         outcomes.requests()));
         lastInOutage = window.getFirst();
     }
@@ -185,7 +192,7 @@ public final class SelfCheck {
         Sample previous = window.getLast();
         Sample now = sample(uptime);
         Sample old = window.getFirst();
-        double seconds = now.secondsSince(old);
+        double seconds = old.secondsUntil(uptime);
         Runtime jvm = Runtime.getRuntime();
         InstanceReport.Builder report =
                 InstanceReport.newBuilder()
@@ -234,6 +241,7 @@ public final class SelfCheck {
     }
 
     private Sample sample(Duration uptime) {
+        SpanCounts spans = SpanCounts.of(sources.services.get(), meters);
         Sample now =
                 new Sample(
                         uptime,
@@ -241,7 +249,8 @@ public final class SelfCheck {
                         meters.sum(component.counter()),
                         meters.sum("tempo_receiver_refused_spans"),
                         meters.max("tempo_ingest_group_partition_lag_seconds"),
-                        SpanCounts.of(sources.services.get(), meters),
+                        spans,
+                        recentRefusals(spans, uptime, 0),
                         outcomes.requests());
         // Requests for the page cause further reports, which must not make the window grow.
         if (uptime.minus(window.getLast().uptime).compareTo(INTERVAL) >= 0) {
@@ -253,14 +262,17 @@ public final class SelfCheck {
         return now;
     }
 
-    /** Adds as many as fit. The others come first in the next report. */
-    private void addRefusals(Sample now, InstanceReport.Builder report) {
+    private List<TenantRefusal> recentRefusals(SpanCounts spans, Duration uptime, double share) {
         Sample old = window.getFirst();
         for (Sample sample : window) {
-            old = now.uptime.minus(sample.uptime).compareTo(REFUSAL_WINDOW) >= 0 ? sample : old;
+            old = uptime.minus(sample.uptime).compareTo(REFUSAL_WINDOW) >= 0 ? sample : old;
         }
-        List<TenantRefusal> all =
-                now.spans.refusalsSince(old.spans, now.secondsSince(old), SpanCounts.REFUSED_SHARE);
+        return spans.refusalsSince(old.spans, old.secondsUntil(uptime), share);
+    }
+
+    /** Adds as many as fit. The others come first in the next report. */
+    private void addRefusals(Sample now, InstanceReport.Builder report) {
+        List<TenantRefusal> all = recentRefusals(now.spans, now.uptime, SpanCounts.REFUSED_SHARE);
         int room =
                 ReportService.MAX_REPORT_BYTES
                         - IDENTITY_BYTES
@@ -345,7 +357,10 @@ public final class SelfCheck {
                 || refused > SpanCounts.REFUSED_SHARE * (refused + now.work - old.work)) {
             found.put(
                     Kind.REFUSED_SPANS,
-                    now.spans.refusalsSince(old.spans, now.secondsSince(old), 0).stream()
+                    // The average of a minute would show a burst as below its limit.
+                    Stream.concat(Stream.of(now), window.reversed().stream())
+                            .filter(sample -> sample.uptime.compareTo(old.uptime) > 0)
+                            .flatMap(sample -> sample.refusals.stream())
                             .max(Comparator.comparingDouble(TenantRefusal::getBytesPerSecond))
                             .map(SelfCheck::describe)
                             .orElse("/status/ingest has the reason"));
@@ -358,7 +373,7 @@ public final class SelfCheck {
                 ? text
                 : String.format(
                         Locale.ROOT,
-                        "%s; %s sends most, %,.0f bytes per second",
+                        "%s; %s sends most, up to %,.0f bytes per second",
                         text,
                         refusal.getService().isEmpty()
                                 ? "a service without a name"

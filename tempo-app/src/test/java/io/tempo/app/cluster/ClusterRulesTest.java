@@ -838,7 +838,8 @@ class ClusterRulesTest {
     void aTenantSeesOnlyItsOwnRefusalsForADay() {
         pass(120, () -> send(Map.of("limited", 60, "fine", 0, "nearly-fine", 1), "the limit is 5"));
         assertThat(problems("cause").getFirst())
-                .contains("limited-shop sends most, 10,000 bytes per second", "the limit is 5");
+                .contains(
+                        "limited-shop sends most, up to 10,000 bytes per second", "the limit is 5");
         pass(600);
 
         assertThat(refusalsOf("limited").path(0).valueStream().map(JsonNode::asText))
@@ -853,6 +854,15 @@ class ClusterRulesTest {
         assertThat(refusalsOf("nearly-fine")).isEmpty();
         now += Duration.ofDays(1).toSeconds();
         assertThat(refusalsOf("limited")).isEmpty();
+    }
+
+    @Test
+    void aShortBurstIsReportedWithItsOwnRateNotTheAverageOfAMinute() {
+        pass(20, () -> send(Map.of("limited", 60), "the limit is 5,000"));
+        for (int i = 0; i < 8; i++) {
+            assertThat(problems("cause").getFirst()).contains("10,000 bytes per second");
+            pass(5);
+        }
     }
 
     @Test
