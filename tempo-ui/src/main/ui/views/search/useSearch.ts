@@ -83,14 +83,14 @@ export function withKnown(query: string, longest = false): string {
 /**
  * Runs the view's query, and again whenever one of the parts changes.
  *
- * @param restored is shown in place of the first run
+ * @param restored is shown in place of the first run, if its search had ended with a result
  * @returns with the state, the range of the newest run, which may have no results yet
  */
 export function useSearch(
   view: View,
   limit: number,
   run: number,
-  restored?: Listed,
+  restored?: SearchState,
 ): {
   state: SearchState;
   asked: Range;
@@ -99,6 +99,7 @@ export function useSearch(
 } {
   const asked = useMemo(() => rangeOf(view), [view.q, view.since, view.start, view.end, view.order, limit, run]);
   const first = useRef(asked);
+  const isComplete = restored && !restored.running && !restored.cancelled && restored.failure === undefined;
   const [crowded, setCrowded] = useState<Range>();
   const none: Listed = { answer: {}, query: view.q, range: asked };
   const request = useRequest<Listed>(
@@ -121,7 +122,7 @@ export function useSearch(
     [asked],
     {
       key: ['search', view.q, view.order, limit],
-      initial: restored && asked === first.current ? { value: restored } : undefined,
+      initial: isComplete && asked === first.current ? { value: restored } : undefined,
       interimAfterMillis: 0,
     },
   );

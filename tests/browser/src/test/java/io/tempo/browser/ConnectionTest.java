@@ -245,6 +245,26 @@ class ConnectionTest {
     }
 
     @Test
+    void backFromATraceRepeatsASearchThatHadNotEnded(Browser browser) {
+        browser.open(gateway.address("/ui/"));
+        browser.see(".found", "disk full");
+        browser.awaitIdle();
+        gateway.hold("POST /tempopb.*");
+        browser.run(
+                "history.pushState(null, '', '?order=longest'); dispatchEvent(new"
+                    + " Event('popstate'))");
+        browser.see(".working button", "Cancel");
+        browser.see(".found a[href*='p=trace']", "").click();
+        browser.see("main.trace", "GET /");
+
+        browser.back();
+        browser.see(".working button", "Cancel");
+        assertThat(browser.count(".nothing")).isZero();
+        gateway.heal();
+        browser.see(".found", "GET /");
+    }
+
+    @Test
     void aServicesPageShowsOneErrorOnce(Browser browser) {
         gateway.respond(QUERIES, () -> HttpResponse.of(HttpStatus.FORBIDDEN));
         browser.open(gateway.address("/ui/?p=service&service=web"));
