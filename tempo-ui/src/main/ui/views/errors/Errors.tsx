@@ -17,7 +17,7 @@ import { GroupRow } from './GroupRow';
 export function Errors() {
   const view = useView();
   const [again, setAgain] = useState(0);
-  const { value, failure, running } = useAnswer(
+  const answer = useAnswer(
     async (signal) => {
       const [query, range] = [stagesOf(view.q ?? '').spans, await settled(rangeOf(view))];
       return { query, range, ...(await errorGroupsOf(query, range, signal)) };
@@ -25,6 +25,7 @@ export function Errors() {
     [view.since, view.start, view.end, again, useTicks()],
     { key: ['errors', view.q] },
   );
+  const { value, failure, running } = answer;
   useEffect(() => {
     document.title = 'Errors – tempo';
   }, []);
@@ -46,12 +47,13 @@ export function Errors() {
           </ol>
         </>
       )}
-      {value?.groups.length === 0 && !running && (
+      {value?.groups.length === 0 && (
         <AllClear
           title="No errors in this time"
           text="No span of the traces that match has failed, was refused or was cancelled."
           query={value.query}
           range={value.range}
+          after={answer}
         />
       )}
     </>

@@ -23,7 +23,7 @@ export function Incidents() {
 
 function AllIncidents({ view }: { view: View }) {
   const [again, setAgain] = useState(0);
-  const { value, failure, running } = useAnswer(
+  const answer = useAnswer(
     async (signal) => {
       const [query, range] = [stagesOf(view.q ?? '').spans, await settled(rangeOf(view))];
       return { query, range, ...(await incidentsOf(query, range, signal)) };
@@ -31,6 +31,7 @@ function AllIncidents({ view }: { view: View }) {
     [view.since, view.start, view.end, again, useTicks()],
     { key: ['incidents', view.q] },
   );
+  const { value, failure, running } = answer;
   useEffect(() => {
     document.title = 'Incidents – tempo';
   }, []);
@@ -54,12 +55,13 @@ function AllIncidents({ view }: { view: View }) {
           <CoarseIncidents found={value} />
         </div>
       )}
-      {value && all.length === 0 && !running && (
+      {value && all.length === 0 && (
         <AllClear
           title="No incidents in this time"
           text="No route has failed, slowed down or fallen silent, compared with the time before."
           query={value.query}
           range={value.range}
+          after={answer}
         />
       )}
     </>

@@ -265,6 +265,22 @@ class ConnectionTest {
     }
 
     @Test
+    void aTabWithoutFindingsAlsoAppearsFromTheCache(Browser browser) {
+        long end = System.currentTimeMillis() / 1000 - 400;
+        browser.open(gateway.address("/ui/?p=errors&start=%d&end=%d".formatted(end - 900, end)));
+        browser.see(".nothing", "No errors");
+        browser.click("nav a", "Incidents");
+        browser.see(".nothing", "No incidents");
+        browser.run(SOME_SECONDS_LATER);
+
+        gateway.hold(QUERIES);
+        browser.see("nav a", "Errors").click();
+        browser.see(".nothing.older", "No errors");
+        browser.see("nav a", "Incidents").click();
+        browser.see(".nothing.older", "No incidents");
+    }
+
+    @Test
     void aServicesPageShowsOneErrorOnce(Browser browser) {
         gateway.respond(QUERIES, () -> HttpResponse.of(HttpStatus.FORBIDDEN));
         browser.open(gateway.address("/ui/?p=service&service=web"));
