@@ -22,7 +22,7 @@ export function Explore() {
 
       <OnlyTheLast length={only} />
       <RangeAnswer.Provider value={measurable}>
-        {range ? <Measures view={view} range={range} /> : <Loading text="Counting …" />}
+        {range ? <Measures view={view} range={range} /> : measurable.running && <Loading text="Counting …" />}
       </RangeAnswer.Provider>
     </>
   );

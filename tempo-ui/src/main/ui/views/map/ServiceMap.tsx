@@ -45,7 +45,7 @@ export function ServiceMap() {
       <QueryBar view={view} action="Show" onAgain={() => setAgain((n) => n + 1)} />
       <OnlyTheLast length={only} />
       {failure !== undefined && <Problem failure={failure} />}
-      {!value && failure === undefined && <Loading text="Counting the calls …" />}
+      {!value && running && <Loading text="Counting the calls …" />}
       {value && found.failure !== undefined && <Problem failure={found.failure} part="Not checked for incidents" />}
       <Warnings texts={value?.warnings} />
       {value && value.nodes.length > 0 && (

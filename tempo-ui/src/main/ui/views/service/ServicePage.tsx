@@ -69,7 +69,7 @@ export function ServicePage() {
           <Content key={service} service={service} spans={spans} range={range} view={view} />
         </RangeAnswer.Provider>
       ) : (
-        <Loading text="Counting …" />
+        measurable.running && <Loading text="Counting …" />
       )}
     </>
   );

@@ -281,6 +281,17 @@ class ConnectionTest {
     }
 
     @Test
+    void aPageThatIsCancelledAtOnceStopsLoading(Browser browser) {
+        gateway.hold(QUERIES);
+        for (String page : List.of("explore", "service&service=web", "map")) {
+            browser.open(gateway.address("/ui/?p=" + page));
+            browser.see(".working button", "Cancel").click();
+            browser.see(".working button", "Try again");
+            assertThat(browser.count(".loading")).as(page).isZero();
+        }
+    }
+
+    @Test
     void aServicesPageShowsOneErrorOnce(Browser browser) {
         gateway.respond(QUERIES, () -> HttpResponse.of(HttpStatus.FORBIDDEN));
         browser.open(gateway.address("/ui/?p=service&service=web"));
