@@ -112,8 +112,7 @@ class Request<T> implements Work {
     this.key = key ? keyInView([currentView().p, ...key]) : (this.isQuiet && !initial && previous?.key) || [++unnamed];
     const isRepeated = previous !== undefined && hashKey(previous.key) === hashKey(this.key);
     const failure = isRepeated && this.isQuiet ? previous.answer.failure : undefined;
-    // Only the user repeats a query that was too large.
-    const enabled = !isBlocked && !isTooLarge(failure);
+    const enabled = !isBlocked && !needsUser(failure);
     this.observer = new QueryObserver<Result<T>, unknown>(cache, {
       queryKey: this.key,
       queryFn: ({ signal }) => this.load(AbortSignal.any([signal, this.left.signal])),
@@ -123,7 +122,7 @@ class Request<T> implements Work {
       gcTime: key ? undefined : 0,
       refetchOnMount: !initial,
       refetchInterval: ({ state }) =>
-        state.fetchStatus === 'idle' && !isTooLarge(state.error) && (every?.(state.data?.value) ?? false),
+        state.fetchStatus === 'idle' && !needsUser(state.error) && (every?.(state.data?.value) ?? false),
       notifyOnChangeProps: ['data', 'isFetching'],
     });
     const { data, dataUpdatedAt, isStale } = this.observer.getCurrentResult();
@@ -255,6 +254,7 @@ class Request<T> implements Work {
   }
 }
 
-function isTooLarge(failure: unknown): boolean {
-  return failure instanceof ApiError && failure.type === 'too-large';
+/** Whether a request would fail in the same way again, so that neither polls nor the clock repeat it. */
+function needsUser(failure: unknown): boolean {
+  return failure instanceof ApiError && (failure.type === 'too-large' || failure.type === 'signed-out');
 }

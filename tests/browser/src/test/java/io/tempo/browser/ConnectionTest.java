@@ -292,6 +292,18 @@ class ConnectionTest {
     }
 
     @Test
+    void aPollEndsWithTheSignIn(Browser browser) {
+        browser.open(gateway.address("/ui/"));
+        browser.see(".found", "disk full");
+        gateway.respond("GET /api/search.*", () -> HttpResponse.of(HttpStatus.UNAUTHORIZED));
+        browser.see("dialog[open]", "Your sign-in at the proxy has ended");
+        long polls = gateway.countReceived("GET /api/search.*");
+        long probes = gateway.countReceived("HEAD .*");
+        Eventually.until("two probes", () -> gateway.countReceived("HEAD .*") >= probes + 2);
+        assertThat(gateway.countReceived("GET /api/search.*")).isEqualTo(polls);
+    }
+
+    @Test
     void aServicesPageShowsOneErrorOnce(Browser browser) {
         gateway.respond(QUERIES, () -> HttpResponse.of(HttpStatus.FORBIDDEN));
         browser.open(gateway.address("/ui/?p=service&service=web"));
