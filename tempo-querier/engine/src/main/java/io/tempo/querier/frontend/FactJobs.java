@@ -125,10 +125,7 @@ public final class FactJobs {
     public record Join<R extends JoinResult>(
             JoinQuery<R> query, List<SourceSlice> scopes, Consumer<R> result) {}
 
-    /**
-     * Runs joins, and passes on their results in their order. Queriers must support {@link
-     * JobFeature#RANGE_JOINS}.
-     */
+    /** Runs joins, and passes on their results in their order. */
     // A job's result has the type of its query.
     @SuppressWarnings("unchecked")
     public <R extends JoinResult> void join(List<Join<R>> joins) throws InterruptedException {

@@ -1,7 +1,5 @@
 package io.tempo.querier.frontend;
 
-import com.google.common.collect.Sets;
-
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.counts.CountTable;
 import io.tempo.core.index.facts.ErrorsByBlock;
@@ -11,7 +9,6 @@ import io.tempo.core.model.HashRange;
 import io.tempo.core.split.SourceId;
 import io.tempo.querier.facts.SumStoredCounts;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SourceSlice;
@@ -30,7 +27,6 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
@@ -75,14 +71,11 @@ public final class Planning {
     public <T> T decide(ReadBudget budget, Step<T> step) throws InterruptedException {
         Optional<Predicate<SourceSlice>> matches = Optional.empty();
         Optional<Map.Entry<List<SourceSlice>, ErrorsByBlock>> errors = Optional.empty();
-        Set<JobFeature> features =
-                Set.copyOf(Sets.filter(JobFeature.ALL, session::queriersSupport));
         while (true) {
             try {
                 return step.of(
                         new ReadPlanner(
-                                new SourceStatistics(
-                                        features, times, matches, errors, recentRanges),
+                                new SourceStatistics(times, matches, errors, recentRanges),
                                 budget));
             } catch (MissingStatistics missing) {
                 switch (missing.need()) {

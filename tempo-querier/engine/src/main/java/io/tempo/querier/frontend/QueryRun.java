@@ -248,18 +248,13 @@ final class QueryRun implements JobQueue.Source {
         }
 
         boolean suits(JobQueue.Room room) {
-            return room.supporting(job().requiredFeatures()).suits(job().isScan(), affinity);
+            return room.suits(job().isScan(), affinity);
         }
 
         /** Reserves the memory for its result if it says yes. */
         boolean mayBegin(JobQueue.Room room) {
-            JobQueue.Room supporting = room.supporting(job().requiredFeatures());
-            if (supporting.connected().isEmpty() && !room.connected().isEmpty()) {
-                endRun(new UnsupportedJobException(job().requiredFeatures()));
-                QueryRun.this.notifyAll();
-            }
             return !stopped
-                    && supporting.isFor(job().isScan(), tried)
+                    && room.isFor(job().isScan(), tried)
                     && (resultMemory.trySet(largestResultBytes) || isAwaited());
         }
 
@@ -271,7 +266,7 @@ final class QueryRun implements JobQueue.Source {
         JobQueue.Offer begin() {
             underWay.add(this);
             query.started();
-            return new JobQueue.Offer(this, job().isScan(), tried, job().requiredFeatures(), affinity);
+            return new JobQueue.Offer(this, job().isScan(), tried, affinity);
         }
 
         @Override
@@ -420,7 +415,6 @@ public boolean isCancelled() {
      * @throws QueryTimeoutException if the query's time is over
      * @throws MemoryRefusedException if the query was ended for lack of memory
      * @throws BlocksGoneException if blocks were deleted before they were read
-     * @throws UnsupportedJobException if no connected querier can run a job
      */
     void await(JobQueue.Admission admission, BiConsumer<PlannedJob, JobResult> merge, Runnable progressed)
             throws InterruptedException {

@@ -25,7 +25,6 @@ import io.tempo.querier.frontend.queue.QueueFullException;
 import io.tempo.querier.job.FactTask;
 import io.tempo.querier.job.IndexTask;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.JoinTask;
 import io.tempo.querier.job.PlannedJob;
@@ -141,12 +140,6 @@ final class QuerySession implements AutoCloseable {
                 for (TenantId tenant : query.tenants()) {
                     notDeleted.addAll(opener.lookFor(tenant, e.blocks()));
                 }
-            } catch (UnsupportedJobException e) {
-                if (beginnings >= MOST_BEGINNINGS) {
-                    failure = e;
-                    throw e;
-                }
-                beginAnew("no querier supported a job");
             } catch (RuntimeException | Error | InterruptedException e) {
                 failure = e;
                 throw e;
@@ -204,11 +197,6 @@ final class QuerySession implements AutoCloseable {
         return Optional.of(
                 "Tempo 2 may have stored spans of this time in several blocks. They may count"
                         + " twice or more until compaction has removed the duplicates.");
-    }
-
-    /** Whether jobs that require a feature may be planned: a connected querier has it. */
-    boolean queriersSupport(JobFeature feature) {
-        return services.queue.supports(feature);
     }
 
     ResultCache cache() {

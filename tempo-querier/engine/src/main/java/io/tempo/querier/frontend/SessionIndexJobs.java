@@ -48,7 +48,7 @@ final class SessionIndexJobs implements IndexJobs, AutoCloseable {
     }
 
     private QuerierKeys queriers() {
-        return services.queue().queriersWith(Set.of());
+        return services.queue().querierKeys();
     }
 
     @Override

@@ -2,7 +2,6 @@ package io.tempo.querier.job;
 
 import io.tempo.core.model.TenantId;
 
-import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
@@ -76,12 +75,5 @@ public sealed interface Job {
     /** Whether several partitions share it, which could have a job each. */
     default boolean isSplittable() {
         return scope().partitionCount() > 1;
-    }
-
-    /** The features that a process needs to run it, beyond {@link JobFeature#MINIMUM}. */
-    default Set<JobFeature> requiredFeatures() {
-        return task() instanceof IndexTask.Sum sum && sum.query() instanceof SumsQuery.Times
-                ? Set.of(JobFeature.BLOCK_TIMES)
-                : Set.of();
     }
 }

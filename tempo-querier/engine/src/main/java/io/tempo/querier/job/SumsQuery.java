@@ -53,10 +53,7 @@ public sealed interface SumsQuery<T extends Cacheable> {
         }
     }
 
-    /**
-     * The times of each block's traces, by its position in the job's scope. Needs {@link
-     * JobFeature#BLOCK_TIMES}.
-     */
+    /** The times of each block's traces, by its position in the job's scope. */
     record Times() implements SumsQuery<TimesByBlock> {
 
         @Override

@@ -6,13 +6,11 @@ import io.tempo.core.index.facts.ErrorsByBlock;
 import io.tempo.core.index.search.IndexPredicate;
 import io.tempo.core.model.HashRange;
 import io.tempo.core.split.SourceId;
-import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.SourceSlice;
 
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 
@@ -20,14 +18,12 @@ import java.util.function.ToDoubleFunction;
  * The statistics about a query's sources that the {@link ReadPlanner} has been given so far. Unlike
  * the blocks' metadata, most of them can be obtained only by running jobs. Immutable.
  *
- * @param features the features that some connected querier supports
  * @param matches tells whether a source may have traces that pass the request's filter
  * @param errors the precomputed error counts of some blocks, each identified by its position in the
  *     list of these blocks
  * @param recentRanges the hash ranges that live-stores have reported so far
  */
 public record SourceStatistics(
-        Set<JobFeature> features,
         SourceTimes times,
         Optional<Predicate<SourceSlice>> matches,
         Optional<Map.Entry<List<SourceSlice>, ErrorsByBlock>> errors,
@@ -36,18 +32,12 @@ public record SourceStatistics(
     /** Nothing but the metas is known. */
     public static final SourceStatistics NONE =
             new SourceStatistics(
-                    JobFeature.ALL,
-                    SourceTimes.NONE,
-                    Optional.empty(),
-                    Optional.empty(),
-                    Optional.empty());
+                    SourceTimes.NONE, Optional.empty(), Optional.empty(), Optional.empty());
 
-    /**
-     * Returns times that include those of the blocks among some sources, if queriers can tell them.
-     */
+    /** Returns times that include those of the blocks among some sources. */
     SourceTimes timesOf(List<SourceSlice> sources) throws MissingStatistics {
         List<SourceSlice> unknown = sources.stream().filter(times::isUnread).toList();
-        if (!unknown.isEmpty() && features.contains(JobFeature.BLOCK_TIMES)) {
+        if (!unknown.isEmpty()) {
             throw new MissingStatistics(new MissingStatistics.Times(unknown));
         }
         return times;

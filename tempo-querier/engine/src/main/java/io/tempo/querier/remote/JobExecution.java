@@ -12,14 +12,12 @@ import io.tempo.core.traceql.engine.TraceQlEvaluationException;
 import io.tempo.core.traceql.metrics.SeriesLimitException;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
-import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.SplitJobException;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.util.Set;
 import java.util.concurrent.CancellationException;
 
 /**
@@ -32,7 +30,13 @@ record JobExecution(int maxMessageBytes) {
     private static final Logger log = LoggerFactory.getLogger(JobExecution.class);
 
     /** Ends the message about a process whose release is no longer supported. */
-    static final String TOO_OLD = "runs a release before 0.9; upgrade one release at a time";
+    static final String TOO_OLD = "runs a release before 0.10; upgrade one release at a time";
+
+    /**
+     * The protocol of jobs, which queriers, live-stores and replicas announce. It is a set of bits,
+     * and a process is refused if it lacks one of them.
+     */
+    static final long PROTOCOL = 0x303;
 
     /** What does a job. */
     @FunctionalInterface
@@ -97,18 +101,15 @@ record JobExecution(int maxMessageBytes) {
         }
     }
 
-    /**
-     * Returns the outcome of a live-store or replica, or a failure if it lacks a feature that the
-     * job requires. It has then ignored the fields that it does not know.
-     */
-    static RecentJobOutcome checkFeatures(Job job, RecentJobOutcome outcome) {
-        Set<JobFeature> features = JobFeature.ofMask(outcome.getFeatures());
-        if (!features.containsAll(JobFeature.MINIMUM)) {
-            return failure(JobFailureKind.LOST, "it " + TOO_OLD).build();
-        }
-        return features.containsAll(job.requiredFeatures())
+    static boolean isSupported(long protocol) {
+        return (protocol & PROTOCOL) == PROTOCOL;
+    }
+
+    /** Returns the outcome of a live-store or replica, or a failure if its release is too old. */
+    static RecentJobOutcome checkProtocol(RecentJobOutcome outcome) {
+        return isSupported(outcome.getProtocol())
                 ? outcome
-                : failure(JobFailureKind.LOST, "its version does not support the job").build();
+                : failure(JobFailureKind.LOST, "it " + TOO_OLD).build();
     }
 
     static RecentJobOutcome.Builder failure(JobFailureKind kind, String message) {

@@ -14,7 +14,6 @@ import io.tempo.core.jobs.QuerierSlots;
 import io.tempo.core.jobs.RecentJobOutcome;
 import io.tempo.core.server.GrpcChannels;
 import io.tempo.querier.job.JobControl;
-import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobRunner;
 
 import org.slf4j.Logger;
@@ -161,7 +160,7 @@ public final class JobPuller implements AutoCloseable {
                                         QuerierHello.newBuilder()
                                                 .setQuerier(settings.querier())
                                                 .setSlots(offered)
-                                                .setFeatures(JobFeature.toMask(JobFeature.ALL))
+                                                .setProtocol(JobExecution.PROTOCOL)
                                                 .setScans(settings.scans())
                                                 .setWaitingScans(settings.waitingScans())
                                                 .setMaxMessageBytes(channels.maxReceiveBytes()))

@@ -21,7 +21,6 @@ import io.tempo.core.jobs.QuerierMessage;
 import io.tempo.core.server.Access;
 import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.StoredSections;
@@ -33,7 +32,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -93,7 +91,6 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
         private JobQueue.Connection connection;
         private String name = "";
         private int maxJobBytes;
-        private volatile Set<JobFeature> features = Set.of();
         private boolean ended;
         private boolean leaving;
 
@@ -152,7 +149,7 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
                 refuse("repeated or invalid hello message with " + hello.getSlots() + " slots");
                 return;
             }
-            if (!JobFeature.ofMask(hello.getFeatures()).containsAll(JobFeature.MINIMUM)) {
+            if (!JobExecution.isSupported(hello.getProtocol())) {
                 String reason = "querier " + hello.getQuerier() + " " + JobExecution.TOO_OLD;
                 log.warn("refused a connection: {}", reason);
                 refuse(reason);
@@ -160,7 +157,6 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
             }
             synchronized (this) {
                 name = hello.getQuerier();
-                features = JobFeature.ofMask(hello.getFeatures());
                 maxJobBytes =
                         hello.getMaxMessageBytes() > 0
                                 ? hello.getMaxMessageBytes()
@@ -187,11 +183,6 @@ public final class JobServer extends JobsGrpc.JobsImplBase {
         @Override
         public synchronized String name() {
             return name;
-        }
-
-        @Override
-        public Set<JobFeature> features() {
-            return features;
         }
 
         private static int scans(QuerierHello hello) {

@@ -184,7 +184,7 @@ final class LiveStoreCalls implements AutoCloseable {
     private boolean isComplete(Call call) throws InterruptedException {
         RecentJobOutcome outcome;
         try {
-            outcome = JobExecution.checkFeatures(job, call.future.get());
+            outcome = JobExecution.checkProtocol(call.future.get());
         } catch (ExecutionException e) {
             unreachable(call.member, GrpcChannels.describe(e.getCause()));
             return false;

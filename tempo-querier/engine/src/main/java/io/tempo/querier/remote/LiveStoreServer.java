@@ -16,7 +16,6 @@ import io.tempo.core.server.OwnLengthLimit;
 import io.tempo.querier.PartitionReader;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
-import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobRunner;
 import io.tempo.querier.job.StoredBlocks;
@@ -192,7 +191,7 @@ public final class LiveStoreServer extends RecentJobsGrpc.RecentJobsImplBase
                 outcome.setLagNanos(lag.toNanos()).setOlderBlocks(older.toBytes());
             }
             try {
-                querier.onNext(outcome.setFeatures(JobFeature.toMask(JobFeature.ALL)).build());
+                querier.onNext(outcome.setProtocol(JobExecution.PROTOCOL).build());
                 querier.onCompleted();
             } catch (RuntimeException gone) {
                 // Between the question whether it waits and the answer it may have gone.

@@ -45,8 +45,8 @@ record PeerJobCall(PeerClient client, Member member, Job job, JobControl control
         try {
             while (true) {
                 try {
-                    return JobExecution.checkFeatures(
-                            job, call.get(CANCEL_CHECK_MILLIS, TimeUnit.MILLISECONDS));
+                    return JobExecution.checkProtocol(
+                            call.get(CANCEL_CHECK_MILLIS, TimeUnit.MILLISECONDS));
                 } catch (TimeoutException stillRunning) {
                     if (control.isCancelled()) {
                         throw new CancellationException("the job was cancelled");

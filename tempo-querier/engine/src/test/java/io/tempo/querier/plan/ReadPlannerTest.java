@@ -23,7 +23,6 @@ import io.tempo.core.traceql.metrics.MetricsRequest;
 import io.tempo.core.traceql.metrics.TimeAxis;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.Scope;
 import io.tempo.querier.job.SearchTask;
@@ -72,8 +71,7 @@ final class ReadPlannerTest {
             try {
                 return step.of(
                         new ReadPlanner(
-                                new SourceStatistics(
-                                        JobFeature.ALL, times, matches, errors, ranges),
+                                new SourceStatistics(times, matches, errors, ranges),
                                 ReadBudget.DEFAULT));
             } catch (MissingStatistics missing) {
                 needs.add(missing.need().getClass());

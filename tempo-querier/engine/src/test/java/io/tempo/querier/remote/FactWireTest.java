@@ -23,7 +23,6 @@ import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.FactTask;
 import io.tempo.querier.job.Job;
-import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.PatientControl;
@@ -38,7 +37,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
-import java.util.Set;
 
 /** The messages of the diagnosis, which consecutive releases must both understand. */
 final class FactWireTest {
@@ -157,8 +155,6 @@ final class FactWireTest {
                 .containsAll(
                         Resources.readLines(
                                 getClass().getResource("rows-fields.txt"), StandardCharsets.UTF_8));
-        assertThat(JobFeature.toMask(Set.of(JobFeature.ROWS_MESSAGES, JobFeature.RANGE_JOINS)))
-                .isEqualTo(0b11);
     }
 
     private static void addFields(Descriptors.Descriptor message, List<String> fields) {

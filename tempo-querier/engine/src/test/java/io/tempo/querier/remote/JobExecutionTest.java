@@ -22,7 +22,6 @@ import io.tempo.querier.frontend.FrontendKit;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
-import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.JobWork;
 import io.tempo.querier.job.PatientControl;
@@ -163,14 +162,14 @@ final class JobExecutionTest {
     }
 
     @Test
-    void aResultWithoutFeaturesIsRefused() {
+    void aResultOfVersion09IsRefused() {
         RecentJobOutcome.Builder outcome =
-                RecentJobOutcome.newBuilder().setDone(JobDone.getDefaultInstance());
+                RecentJobOutcome.newBuilder().setDone(JobDone.getDefaultInstance()).setProtocol(0x103);
 
-        assertThat(JobExecution.checkFeatures(seriesJob(), outcome.build()).getFailed().getMessage())
-                .isEqualTo("it runs a release before 0.9; upgrade one release at a time");
-        outcome.setFeatures(0b1_0000_0011);
-        assertThat(JobExecution.checkFeatures(seriesJob(), outcome.build()).hasDone()).isTrue();
+        assertThat(JobExecution.checkProtocol(outcome.build()).getFailed().getMessage())
+                .isEqualTo("it runs a release before 0.10; upgrade one release at a time");
+        outcome.setProtocol(0x303);
+        assertThat(JobExecution.checkProtocol(outcome.build()).hasDone()).isTrue();
     }
 
     /** Without these, version 0.10 would fall back to older formats or distrust the result. */
@@ -187,7 +186,7 @@ final class JobExecutionTest {
         assertThat(done.getSeries().byteAt(0)).isEqualTo((byte) 4);
         assertThat(done.getKnowsSplitTraces()).isTrue();
         assertThat(done.getPartitions()).isEqualTo(2);
-        assertThat(JobFeature.toMask(JobFeature.ALL)).isEqualTo(0b11_0000_0011);
+        assertThat(JobExecution.PROTOCOL).isEqualTo(0b11_0000_0011);
     }
 
     private static Job seriesJob() {

@@ -124,7 +124,7 @@ final class JobServerTest {
     }
 
     @Test
-    void aQuerierWithoutFeaturesIsRefused() throws Exception {
+    void aQuerierWithoutAProtocolIsRefused() throws Exception {
         Refusal frontend = new Refusal();
         channels.client(Endpoint.of("127.0.0.1", server.activeLocalPort()), JobsGrpc.JobsStub.class)
                 .pull(frontend)
@@ -134,7 +134,7 @@ final class JobServerTest {
                                 .build());
 
         assertThat(frontend.error.get())
-                .hasMessageContaining("querier old runs a release before 0.9");
+                .hasMessageContaining("querier old runs a release before 0.10");
         assertThat(kit.queue.slots()).isOne();
     }
 

@@ -6,14 +6,11 @@ import io.tempo.core.peers.Rendezvous;
 import io.tempo.querier.job.Affinity;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
-import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobResult;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SequencedSet;
@@ -98,18 +95,16 @@ public final class JobQueue implements AutoCloseable {
      * @param free those that can take another one, the one that is next first
      * @param freeForScans those that can take a {@linkplain Job#isScan scan}, in the same order
      * @param overloaded those that are so much busier than another that no job prefers them
-     * @param byFeatures keeps what {@link #supporting} has returned, since each of many jobs asks
      */
     public record Room(
             List<Connection> connected,
             List<Connection> free,
             List<Connection> freeForScans,
             Set<Connection> overloaded,
-            QuerierKeys keys,
-            Map<Set<JobFeature>, Room> byFeatures) {
+            QuerierKeys keys) {
 
         Room(List<Connection> connected, List<Connection> free, List<Connection> freeForScans, Set<Connection> overloaded) {
-            this(connected, free, freeForScans, overloaded, keysOf(connected), new HashMap<>());
+            this(connected, free, freeForScans, overloaded, keysOf(connected));
         }
 
         /**
@@ -140,23 +135,6 @@ public final class JobQueue implements AutoCloseable {
                     .orElseGet(() -> choose(offer.scan, offer.tried));
         }
 
-        /** The queriers that have all these features. */
-        public Room supporting(Set<JobFeature> required) {
-            return required.isEmpty()
-                    ? this
-                    : byFeatures.computeIfAbsent(
-                            required,
-                            _ -> new Room(
-                                    supporting(connected, required),
-                                    supporting(free, required),
-                                    supporting(freeForScans, required),
-                                    overloaded));
-        }
-
-        private static List<Connection> supporting(List<Connection> all, Set<JobFeature> required) {
-            return all.stream().filter(querier -> querier.features.containsAll(required)).toList();
-        }
-
         private Connection choose(boolean scan, Set<Connection> tried) {
             boolean all = tried.containsAll(connected);
             for (Connection querier : scan ? freeForScans : free) {
@@ -173,13 +151,12 @@ public final class JobQueue implements AutoCloseable {
      *
      * @param scan whether it is a {@linkplain Job#isScan scan}
      * @param tried queriers that have been given the job before; the one that gets it now is added
-     * @param required the features that its querier must have
      * @param affinity its {@link Affinity}
      */
-    public record Offer(Assignment job, boolean scan, Set<Connection> tried, Set<JobFeature> required, OptionalLong affinity) {
+    public record Offer(Assignment job, boolean scan, Set<Connection> tried, OptionalLong affinity) {
 
         public Offer(Assignment job, boolean scan, Set<Connection> tried) {
-            this(job, scan, tried, Set.of(), OptionalLong.empty());
+            this(job, scan, tried, OptionalLong.empty());
         }
     }
 
@@ -224,11 +201,6 @@ public final class JobQueue implements AutoCloseable {
 
         /** There will be no further jobs. */
         void dismiss();
-
-        /** Its features; asked once, when it connects. It gets no job that requires others. */
-        default Set<JobFeature> features() {
-            return JobFeature.ALL;
-        }
 
         /** Its name, from which all query-frontends derive the jobs that prefer it. */
         default String name() {
@@ -351,9 +323,9 @@ public final class JobQueue implements AutoCloseable {
         return queriers.stream().filter(each -> each.slots > 0).map(each -> each.name).toList();
     }
 
-    /** The queriers that take jobs and have some features. */
-    public synchronized QuerierKeys queriersWith(Set<JobFeature> features) {
-        return keysOf(queriers.stream().filter(each -> each.slots > 0 && each.features.containsAll(features)).toList());
+    /** The queriers that take jobs. */
+    public synchronized QuerierKeys querierKeys() {
+        return keysOf(queriers.stream().filter(each -> each.slots > 0).toList());
     }
 
     /** A querier that takes jobs; {@link #close} when it does no more. Thread-safe. */
@@ -361,7 +333,6 @@ public final class JobQueue implements AutoCloseable {
         private final int scans;
         private final int waitingScans;
         private final Worker worker;
-        private final Set<JobFeature> features;
         private String name;
         private long key;
         private int slots;
@@ -378,7 +349,6 @@ public final class JobQueue implements AutoCloseable {
             this.scans = scans;
             this.waitingScans = waitingScans;
             this.worker = worker;
-            this.features = worker.features();
         }
 
         /** Scans take its slots only when those for waiting scans are full. */
@@ -648,7 +618,7 @@ public final class JobQueue implements AutoCloseable {
             Room room = round.entitled().contains(turn) ? round.withExtra() : round.room();
             Offer offer = turn.source().next(room);
             if (offer != null) {
-                Connection querier = room.supporting(offer.required()).choose(offer);
+                Connection querier = room.choose(offer);
                 offer.tried().add(querier);
                 return take(offer, turn, querier);
             }
@@ -676,11 +646,6 @@ public final class JobQueue implements AutoCloseable {
         return outstanding.isEmpty()
                 && turns.isEmpty()
                 && queriers.stream().allMatch(querier -> querier.busy == 0);
-    }
-
-    /** Whether a querier that takes jobs has a feature. False if there is no querier. */
-    public boolean supports(JobFeature feature) {
-        return queriersWith(Set.of(feature)).count() > 0;
     }
 
     /** How many jobs queriers can do at a time, all together. */

@@ -13,7 +13,6 @@ import io.tempo.querier.frontend.SearchAnswer;
 import io.tempo.querier.frontend.TestWorker;
 import io.tempo.querier.job.Job;
 import io.tempo.querier.job.JobControl;
-import io.tempo.querier.job.JobFeature;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.SearchTask;
 
@@ -25,8 +24,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -61,15 +58,8 @@ final class JobQueueTest {
         final AtomicBoolean dismissed = new AtomicBoolean();
         private final List<JobQueue.Assignment> all = new CopyOnWriteArrayList<>();
 
-        Set<JobFeature> features = JobFeature.ALL;
-
         Keeping() {
             queriers.add(this);
-        }
-
-        @Override
-        public Set<JobFeature> features() {
-            return features;
         }
 
         @Override
@@ -136,33 +126,6 @@ final class JobQueueTest {
         large.jobs.take(); // given by whoever reports an outcome, or by the query's thread
         assertThat(small.jobs).isEmpty();
         assertThat(answer).isNotDone();
-    }
-
-    @Test
-    void aJobGoesOnlyToAQuerierWithTheFeaturesThatItRequires() throws Exception {
-        kit = new FrontendKit();
-        JobFeature feature = JobFeature.BLOCK_TIMES;
-        Keeping old = new Keeping();
-        old.features = JobFeature.ofMask(1L << 63);
-        kit.queue.connect(4, 4, 0, old);
-        assertThat(kit.queue.supports(feature)).isFalse();
-        kit.queue
-                .admit("t")
-                .add(
-                        room ->
-                                room.supporting(Set.of(feature)).isFor(false, Set.of())
-                                        ? new JobQueue.Offer(
-                                                new Stubborn(), false, new HashSet<>(), Set.of(feature), OptionalLong.empty())
-                                        : null);
-        Keeping current = new Keeping();
-        current.features = JobFeature.ofMask(JobFeature.toMask(JobFeature.ALL));
-        JobQueue.Connection connection = kit.queue.connect(2, 2, 0, current);
-        assertThat(kit.queue.supports(feature)).isTrue();
-        assertThat(current.jobs).hasSize(2);
-        assertThat(old.jobs).isEmpty();
-        connection.resize(0);
-        assertThat(kit.queue.supports(feature)).as("a draining querier").isFalse();
-        
     }
 
     @Test
