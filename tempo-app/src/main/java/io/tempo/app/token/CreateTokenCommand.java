@@ -40,7 +40,7 @@ final class CreateTokenCommand implements Runnable {
     private String name;
 
     @Option(
-            names = {"--role", "--roles"},
+            names = "--role",
             required = true,
             split = ",",
             paramLabel = "ROLE",

@@ -91,7 +91,7 @@ final class RandomQueries {
                             "scan_traces=9");
             return new Query(text, " with (" + hint + ")", false);
         }
-        return query(text, "exemplars=false", "extrapolate=true", "subset=0.5");
+        return query(text, "exemplars=false", "extrapolate=true");
     }
 
     private Query query(String text, String... hints) {

@@ -106,14 +106,6 @@ public final class ServiceNamer {
                 .replace("%25", "%");
     }
 
-    /**
-     * Whether a name in an API response, with or without a namespace, can denote the service with
-     * this full name.
-     */
-    public static boolean isShownAs(String fullName, String shown) {
-        return fullName.equals(shown) || nameIn(fullName).equals(shown);
-    }
-
     /** The {@code service.namespace} in a full name; "" if it has none. */
     public static String namespaceIn(String fullName) {
         return nameIn(fullName.substring(0, Math.max(0, fullName.indexOf('/'))));

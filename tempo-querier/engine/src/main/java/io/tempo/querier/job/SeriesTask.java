@@ -8,7 +8,6 @@ import io.tempo.core.index.search.IndexPredicate;
 import io.tempo.core.index.search.IndexPredicates;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.TraceIds;
-import io.tempo.core.search.TraceOrder;
 import io.tempo.core.traceql.Pipeline;
 import io.tempo.core.traceql.Query;
 import io.tempo.core.traceql.SpanRelations;
@@ -23,7 +22,6 @@ import java.util.Optional;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 
 /** What a metrics query counts and measures. Immutable. */
 public final class SeriesTask implements Task.OfTables<Answer.Series> {
@@ -42,9 +40,6 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
     private final MetricsPlan plan;
 private final int wholeSides;
 
-/** The share of the traces that count, by the hint of that name. */
-private final double subset;
-
     /**
      * A metrics query.
      *
@@ -58,7 +53,6 @@ public SeriesTask(String query, MetricsRequest request, int wholeSides) {
         this.parsed = TraceQl.parseAndValidate(query);
         this.plan = MetricsPlan.of(parsed, request);
 this.wholeSides = wholeSides;
-this.subset = parsed.hints().findNumber("subset").filter(share -> share > 0).orElse(1.0);
     }
 
     public String query() {
@@ -74,9 +68,6 @@ this.subset = parsed.hints().findNumber("subset").filter(share -> share > 0).orE
      * PartialSeries#rareSides}.
      */
 public int wholeSides() { return wholeSides; }
-
-/** Whether only a share of the traces counts. */
-public boolean isOfSubset() { return subset < 1; }
 
     /** About how many stored traces the query may scan before it samples; empty for no limit. */
     public Optional<Long> scanLimit() {
@@ -113,7 +104,7 @@ public boolean isOfSubset() { return subset < 1; }
 
     @Override
     public Optional<FlatQuery> flatQuery() {
-        return usesIndex() && !isOfSubset() ? FlatQuery.of(plan) : Optional.empty();
+        return usesIndex() ? FlatQuery.of(plan) : Optional.empty();
     }
 
     @Override
@@ -162,22 +153,6 @@ public boolean isOfSubset() { return subset < 1; }
 
             @Override
             public void visit(TraceTable table, SearchStats stats) {
-                if (!isOfSubset()) {
-                    add(table, stats);
-                    return;
-                }
-                int[] traces =
-                        IntStream.range(0, table.traceCount())
-                                .filter(
-                                        trace ->
-                                                TraceOrder.shareUpTo(table.traceId(trace)) < subset)
-                                .toArray();
-                if (traces.length > 0) {
-                    add(table.select(traces), stats);
-                }
-            }
-
-            private void add(TraceTable table, SearchStats stats) {
                 // Twice: arrays are copied when they grow, and when they are added.
                 LongConsumer growth = bytes -> control.hold(all.memoryBytes() + 2 * bytes);
                 all.add(plan.evaluate(table, skipped.get(), stats, control::isCancelled, growth));

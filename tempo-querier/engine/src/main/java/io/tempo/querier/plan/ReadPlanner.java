@@ -105,7 +105,7 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
                 task.needsWholeTraces() ? BEFORE_SCAN : hasDuplicates ? DUPLICATES : NONE;
         TraceQlPlan plan = new TraceQlPlan(scans, scans.size(), Coverage.Complete.ALL, join);
         // Rollups never sample, so the hints have no effect if no scan is left.
-        boolean samples = task.isOfSubset() || task.plan().hasSamplingHint();
+        boolean samples = task.plan().hasSamplingHint();
         return samples && !scans.isEmpty() ? plan.withSampledSpans() : plan;
     }
 

@@ -170,27 +170,6 @@ final class IndexedQueriesTest {
     }
 
     @Test
-    void aSubsetCountsWholeTracesAndIsNotScaled() throws Exception {
-        try (IndexKit.Server server = FORTNIGHT.server()) {
-            for (String spans : List.of("{ }", "{ trace:duration > 1s }")) {
-                SeriesTask task =
-                        new SeriesTask(
-                                spans + " | count_over_time() with (subset=0.1)",
-                                new MetricsRequest(
-                                        TimeAxis.instant(START - SECOND, END), true, 0, 1 << 30));
-                double count =
-                        server.frontend
-                                .metrics(FrontendKit.query(), task, 0, unwanted())
-                                .series()
-                                .getFirst()
-                                .values()[0];
-                assertThat(count / (BLOCKS * SPANS)).isBetween(0.09, 0.11);
-                assertThat(count % 10).isZero();
-            }
-        }
-    }
-
-    @Test
     void searchForAnAbsentValueReadsNoBlock() throws Exception {
         try (IndexKit.Server server = FORTNIGHT.server()) {
             assertThat(search(server, "{ .nobody = 1 }")).isEmpty();

@@ -77,7 +77,7 @@ class ExplainTest {
 
     @Test
     void aSampledMetricsQueryIsNotComplete() throws Exception {
-        for (String hint : List.of("sample=true", "sample=0.1", "span_sample=0.1", "trace_sample=0.1", "subset=0.1")) {
+        for (String hint : List.of("sample=true", "sample=0.1", "span_sample=0.1", "trace_sample=0.1")) {
             assertThat(reads(explain("{ } | rate() with (index=false, " + hint + ")", window)))
                     .as(hint)
                     .containsExactly("spans, sample of spans, none");

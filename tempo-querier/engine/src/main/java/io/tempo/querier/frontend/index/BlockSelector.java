@@ -148,7 +148,7 @@ public final class BlockSelector {
             Consumer<Answer> series)
             throws InterruptedException {
         Optional<RollupQuery> query = RollupQuery.of(task.plan());
-        if (task.isOfSubset() || query.isEmpty()) {
+        if (query.isEmpty()) {
             return;
         }
         List<BlockMeta> asked = selection.toAsk().stream().filter(scanned.negate()).toList();
