@@ -17,10 +17,6 @@ import java.io.IOException;
             Duet.class,
             Footprint.class,
             IngestCost.class,
-            Investigation.class,
-            Spike.class,
-            BacklogBenchmark.class,
-            BucketBenchmark.class,
             RetentionBenchmark.class,
             ClusterBenchmark.class,
             Soak.class

@@ -7,13 +7,10 @@ import io.opentelemetry.proto.common.v1.KeyValue;
 import io.opentelemetry.proto.resource.v1.Resource;
 import io.opentelemetry.proto.trace.v1.ResourceSpans;
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
-import io.opentelemetry.proto.trace.v1.Span;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockSpec;
-import io.tempo.core.block.BlockVersion;
 import io.tempo.core.block.BlockWriter;
-import io.tempo.core.block.DedicatedColumnChoice;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.load.LoadShape;
 import io.tempo.core.otlp.OtlpException;
@@ -25,9 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.HexFormat;
 import java.util.Random;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -41,12 +36,11 @@ record DaysOfTraces(long endSeconds, int days, int blocks, long spans) {
 
     static final String TENANT = "single-tenant";
 
-    /** Has the first blocks once more, for queries that only warm a server up. */
+    /** For spans and queries that only warm a server up. */
     static final String WARM_UP_TENANT = "warm-up";
 
-    static final String ORDER_CLUSTER = "eu-west";
+    private static final String ORDER_CLUSTER = "eu-west";
 
-    private static final int WARM_UP_BLOCKS = 10;
     private static final int TRACES_PER_REQUEST = 5;
     private static final int SPANS_PER_REQUEST =
             TRACES_PER_REQUEST * LoadShape.DEFAULT_SPANS_PER_TRACE;
@@ -63,19 +57,6 @@ record DaysOfTraces(long endSeconds, int days, int blocks, long spans) {
         return endSeconds - TimeUnit.DAYS.toSeconds(days);
     }
 
-    /** Writes the blocks of both tenants into a folder; returns the data bytes of the first. */
-    long write(Path folder) throws IOException, OtlpException {
-        long bytes = 0;
-        for (int block = 0; block < blocks; block++) {
-            SpanColumns all = columns(block);
-            bytes += write(folder, TENANT, block, all).size();
-            if (block < WARM_UP_BLOCKS) {
-                write(folder, WARM_UP_TENANT, block, all);
-            }
-        }
-        return bytes;
-    }
-
     /** The spans of a block; the oldest has the number 0. */
     SpanColumns columns(int block) throws OtlpException {
         LoadShape shape = shape();
@@ -88,17 +69,6 @@ record DaysOfTraces(long endSeconds, int days, int blocks, long spans) {
             }
         }
         return columns.columns();
-    }
-
-    private static BlockMeta write(Path folder, String tenant, int block, SpanColumns columns)
-            throws IOException {
-        UUID id = UUID.nameUUIDFromBytes(ByteBuffer.allocate(4).putInt(block).array());
-        BlockVersion version = BlockVersion.VPARQUET5;
-        return write(
-                folder,
-                BlockSpec.of(id, tenant, version)
-                        .withDedicatedColumns(new DedicatedColumnChoice().of(version, columns)),
-                columns);
     }
 
     /** Writes a block into the folder of a bucket. */
@@ -163,23 +133,5 @@ record DaysOfTraces(long endSeconds, int days, int blocks, long spans) {
                 .setKey(key)
                 .setValue(AnyValue.newBuilder().setStringValue(value))
                 .build();
-    }
-
-    /** Values that occur in one trace only. */
-    record SoughtSpan(String traceId, String requestId, String orderId) {}
-
-    /** Values from the oldest block, which both tenants have. */
-    SoughtSpan soughtSpan() throws IOException {
-        TracesData request = TracesData.parseFrom(shape().request(0, startNanos(0)));
-        Span span = request.getResourceSpans(0).getScopeSpans(0).getSpans(0);
-        String requestId =
-                span.getAttributesList().stream()
-                        .filter(attribute -> attribute.getKey().equals("request.id"))
-                        .findFirst()
-                        .orElseThrow()
-                        .getValue()
-                        .getStringValue();
-        return new SoughtSpan(
-                HexFormat.of().formatHex(span.getTraceId().toByteArray()), requestId, orderId(0));
     }
 }

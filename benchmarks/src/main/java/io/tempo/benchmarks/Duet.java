@@ -64,7 +64,7 @@ final class Duet implements Callable<Integer> {
     private Path newJar;
 
     @Option(names = "--shape", description = "span size: narrow (355 bytes) or wide (1 kB)")
-    private Backlog.Shape shape = Backlog.Shape.NARROW;
+    private DuetLoad.Shape shape = DuetLoad.Shape.NARROW;
 
     @Option(
             names = "--components",
@@ -117,7 +117,7 @@ final class Duet implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (rate == 0) {
-            rate = (shape == Backlog.Shape.NARROW ? 10_000 : 2_500) / (components ? 2 : 1);
+            rate = (shape == DuetLoad.Shape.NARROW ? 10_000 : 2_500) / (components ? 2 : 1);
         }
         validate();
         Path folder = Files.createTempDirectory("duet");
@@ -153,7 +153,7 @@ final class Duet implements Callable<Integer> {
                     "--seconds is %d; expected a multiple of 30, from %d"
                             .formatted(seconds, MIN_SECONDS));
         }
-        int minRate = MIN_BYTES_PER_SECOND / (shape == Backlog.Shape.NARROW ? 250 : 1_000);
+        int minRate = MIN_BYTES_PER_SECOND / (shape == DuetLoad.Shape.NARROW ? 250 : 1_000);
         if (rate < minRate) {
             throw new IOException("--rate is %d; expected at least %d".formatted(rate, minRate));
         }

@@ -32,6 +32,14 @@ abstract sealed class DuetLoad {
     final int seconds;
     final int rate;
 
+    /** The kind of spans. */
+    enum Shape {
+        /** The {@link Marketplace}: about 355 bytes. */
+        NARROW,
+        /** The {@link BusyFleet}: about 1 kB. */
+        WIDE
+    }
+
     /** In unix seconds. */
     record Range(long start, long end) {}
 
@@ -47,7 +55,7 @@ abstract sealed class DuetLoad {
      *
      * @param first unix seconds; like {@code seconds}, a multiple of {@link MarketQuestions#STEP}
      */
-    static DuetLoad of(Backlog.Shape shape, String tenant, long first, int seconds, int rate) {
+    static DuetLoad of(Shape shape, String tenant, long first, int seconds, int rate) {
         return switch (shape) {
             case NARROW -> new Narrow(tenant, first, seconds, rate);
             case WIDE -> new Wide(tenant, first, seconds, rate);
@@ -143,7 +151,7 @@ abstract sealed class DuetLoad {
 
     /** The {@link BusyFleet}. The servers must find something, and equally many results. */
     private static final class Wide extends DuetLoad {
-        private final BusyHours data;
+        private final Investigation investigation;
 
         /** Where the results of each query are, by its name. */
         private final Map<String, String> resultPointers = new HashMap<>();
@@ -153,7 +161,7 @@ abstract sealed class DuetLoad {
             Span span = firstSpan(requests().next());
             String traceId = HexFormat.of().formatHex(span.getTraceId().toByteArray());
             String userId = span.getAttributes(0).getValue().getStringValue();
-            data = new BusyHours(first, first + seconds, List.of(traceId), userId);
+            investigation = new Investigation(traceId, userId);
         }
 
         private static Span firstSpan(BusyFleet.Request request) {
@@ -183,7 +191,7 @@ abstract sealed class DuetLoad {
         List<Question> questions(Range range) {
             List<Question> questions = new ArrayList<>();
             for (BucketQuestion question :
-                    Investigation.all(data, Math.max(64, range.end - range.start))) {
+                    investigation.questions(Math.max(64, range.end - range.start))) {
                 resultPointers.put(question.name(), question.results());
                 // A search for a rare value may rightly find nothing in so few spans.
                 boolean findsSome = question.findsSome() && !question.results().equals("/traces");

@@ -22,11 +22,30 @@ import java.util.concurrent.Callable;
                         + " that run's first queries. Exits with 1 if a result is wrong.")
 final class SettledIncident implements Callable<Integer> {
 
-    /** Tempo would look for the last 15 minutes only in its live-store. */
+    /**
+     * Blocks are neither merged nor deleted, so that every server gets the same. Tempo would look
+     * for the last 15 minutes only in its live-store.
+     */
     private static final String SETTINGS =
-            BucketBenchmark.SETTINGS.replace(
-                    "    max_duration: 0s\n",
-                    "    max_duration: 0s\n    query_backend_after: 1s\n");
+            """
+            query_frontend:
+              query_end_cutoff: 0s
+              search:
+                max_duration: 0s
+                query_backend_after: 1s
+              metrics:
+                max_duration: 0s
+                query_backend_after: 1s
+            backend_scheduler:
+              local_work_path: work
+              provider:
+                compaction:
+                  compaction:
+                    max_compaction_objects: 1
+            backend_worker:
+              compaction:
+                block_retention: 87600h
+            """;
 
     /** With a number of inputs, merges do not wait for the end of their hour. */
     private static final String MERGING =
