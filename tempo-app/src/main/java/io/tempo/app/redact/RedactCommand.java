@@ -138,7 +138,7 @@ public final class RedactCommand implements Callable<Integer> {
     }
 
     private boolean isQuery() {
-        return traces.getFirst().strip().startsWith("{");
+        return traces.getFirst().contains("{");
     }
 
     private boolean isConfirmed() {

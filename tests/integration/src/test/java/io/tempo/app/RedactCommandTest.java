@@ -89,7 +89,9 @@ class RedactCommandTest {
                         }
                     });
 
-            outcome = redact("{ trace:id = \"" + third + "\" }", "--dry-run");
+            String query = "// a comment\r\n{ trace:id = \"" + third + "\" }\r\n";
+            Path file = Files.writeString(folder.resolve("query"), query);
+            outcome = redact("--query-file", file.toString(), "--dry-run");
             assertThat(outcome.out().lines())
                     .singleElement()
                     .asString()
