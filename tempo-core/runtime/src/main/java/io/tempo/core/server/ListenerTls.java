@@ -25,6 +25,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
+import javax.security.auth.x500.X500Principal;
+
 /**
  * How a listener speaks: in the clear, or TLS alone, with or without certificates of clients.
  * Files of certificates are reloaded while it listens. Thread-safe.
@@ -53,8 +55,21 @@ public final class ListenerTls {
     private record Certificates(TlsKeyPair identity, List<X509Certificate> authorities) {
         static Certificates parse(List<PemSource> pem) throws IOException {
             return new Certificates(
-                    PemSource.identity(pem.get(0), pem.get(1)),
+                    ordered(PemSource.identity(pem.get(0), pem.get(1))),
                     pem.size() > 2 ? pem.get(2).certificates() : null);
+        }
+
+        /** Java fails each handshake unless each certificate is followed by its issuer, once. */
+        private static TlsKeyPair ordered(TlsKeyPair given) {
+            List<X509Certificate> chain = new ArrayList<>(given.certificateChain().subList(0, 1));
+            for (int i = 0; i < chain.size(); i++) {
+                X500Principal issuer = chain.get(i).getIssuerX500Principal();
+                given.certificateChain().stream()
+                        .filter(one -> one.getSubjectX500Principal().equals(issuer) && !chain.contains(one))
+                        .findFirst()
+                        .ifPresent(chain::add);
+            }
+            return TlsKeyPair.of(given.privateKey(), chain);
         }
     }
 

@@ -72,7 +72,7 @@ public final class SystemAuthorities extends Provider {
     static X509ExtendedTrustManager load(Map<String, String> environment) {
         Set<X509Certificate> all = new HashSet<>();
         try {
-            all.addAll(List.of(ServerAuthorities.trusting((KeyStore) null).getAcceptedIssuers()));
+            all.addAll(contentOf(null));
         } catch (GeneralSecurityException e) {
             warn("Java's trust store: " + e.getMessage());
         }
@@ -95,6 +95,11 @@ public final class SystemAuthorities extends Provider {
             }
         }
         return ServerAuthorities.trusting(all);
+    }
+
+    /** {@code store} is null for Java's own. */
+    private static Set<X509Certificate> contentOf(KeyStore store) throws GeneralSecurityException {
+        return Set.copyOf(List.of(ServerAuthorities.trusting(store).getAcceptedIssuers()));
     }
 
     private static void add(String name, String file, Set<X509Certificate> all) {
@@ -130,7 +135,9 @@ public final class SystemAuthorities extends Provider {
         @Override
         protected void engineInit(KeyStore store) throws KeyStoreException {
             try {
-                chosen = store == null ? system : ServerAuthorities.trusting(store);
+                // The default SSLContext passes Java's own store to other providers, not null.
+                boolean isDefault = store == null || contentOf(store).equals(contentOf(null));
+                chosen = isDefault ? system : ServerAuthorities.trusting(store);
             } catch (GeneralSecurityException e) {
                 throw new KeyStoreException(e);
             }

@@ -16,6 +16,7 @@ import io.tempo.core.server.Access;
 import io.tempo.core.server.Gate;
 import io.tempo.core.server.ListenerTls;
 import io.tempo.core.server.Servers;
+import io.tempo.core.testing.ChildJvm;
 
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.Extension;
@@ -37,6 +38,10 @@ import java.io.StringWriter;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
@@ -126,19 +131,64 @@ final class KeyFormsTest {
                 .containsAll(PemSource.read("", own.get(1)).certificates());
     }
 
+    @Test
+    void aListenerServesAChainThatRepeatsACertificate() throws Exception {
+        KeyPair pair = generate("EC");
+        String certFile = write("cert", certificateOf(pair).repeat(2), "plain");
+        String keyFile = write("key", pem(pair.getPrivate()), "plain");
+
+        assertThat(statusWithMutualTls(certFile, keyFile)).isEqualTo(200);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, status 200", "false, which is not in the system's authorities"})
+    void javasDefaultClientTrustsTheAuthoritiesOfTheEnvironment(boolean isNamed, String outcome)
+            throws Exception {
+        KeyPair pair = generate("EC");
+        String certFile = write("cert", certificateOf(pair), "plain");
+        String keyFile = write("key", pem(pair.getPrivate()), "plain");
+        ListenerTlsConfig config =
+                new ListenerTlsConfig("", new Secret(""), "", certFile, keyFile, "", "");
+        try (Server server = start(ListenerTls.of("tls", config, List.of(), ""));
+                ChildJvm client =
+                        ChildJvm.of(Get.class, "https://127.0.0.1:" + server.activeLocalPort())
+                                .environment(Map.of("SSL_CERT_FILE", isNamed ? certFile : ""))
+                                .start(folder.resolve("output"))) {
+            client.awaitEnd();
+            assertThat(client.output()).contains(outcome);
+        }
+    }
+
+    /** In a process of its own, since the authorities apply to a whole process. */
+    static final class Get {
+        public static void main(String[] url) throws Exception {
+            SystemAuthorities.install();
+            try (HttpClient client = HttpClient.newHttpClient()) {
+                HttpRequest request = HttpRequest.newBuilder(URI.create(url[0])).build();
+                System.out.println(
+                        "status " + client.send(request, BodyHandlers.discarding()).statusCode());
+            }
+        }
+    }
+
+    private static Server start(ListenerTls tls) throws IOException {
+        Server server =
+                Servers.builder(
+                                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                                tls,
+                                Gate.open(false),
+                                Duration.ZERO)
+                        .service("/", Access.OPEN.apply((_, _) -> HttpResponse.of(200)))
+                        .build();
+        Servers.start(server);
+        return server;
+    }
+
     private static int statusWithMutualTls(String certFile, String keyFile) throws IOException {
         ClientFactoryBuilder clients = ClientFactory.builder();
         client(certFile, keyFile).applyTo(clients);
         try (ClientFactory factory = clients.build();
-                Server server =
-                        Servers.builder(
-                                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                                        listener(certFile, keyFile),
-                                        Gate.open(false),
-                                        Duration.ZERO)
-                                .service("/", Access.OPEN.apply((_, _) -> HttpResponse.of(200)))
-                                .build()) {
-            Servers.start(server);
+                Server server = start(listener(certFile, keyFile))) {
             return WebClient.builder("https://127.0.0.1:" + server.activeLocalPort())
                     .factory(factory)
                     .build()
