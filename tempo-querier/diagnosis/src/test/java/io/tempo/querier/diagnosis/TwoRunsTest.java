@@ -148,17 +148,31 @@ class TwoRunsTest {
     }
 
     @Test
-    void refusalsWithoutARouteAreAFindingOnlyIfARouteHasVanished() throws Exception {
-        Call cart = PAGE.named("GET /cart").with("http.route", "/cart").ok();
-        Call unknown = PAGE.named("GET").with("http.status_code", "404");
-        List<Call> before = List.of(cart, cart, cart, unknown);
-        assertThat(findings(before, List.of(unknown, unknown, unknown, unknown)))
-                .containsExactly(
-                        "web GET /cart: 3 → 0 requests, while 1 → 4 were refused without a route");
-        Call denied = PAGE.named("GET").with("http.status_code", "401");
-        assertThat(findings(before, List.of(PAGE, unknown, denied, denied))).hasSize(1);
-        assertThat(findings(before, List.of(cart, unknown, unknown, unknown))).isEmpty();
-        assertThat(findings(before, List.of(PAGE, unknown))).isEmpty();
+    void refusalsWithoutARouteAreAFindingOnlyForTheRouteOfTheirPath() throws Exception {
+        Call cart = PAGE.named("GET /carts/{id}").with("http.route", "/carts/{id}").ok();
+        Call home = PAGE.named("GET /").with("http.route", "/").ok();
+        Call icon = unrouted("404", "url.path", "/favicon.ico");
+        Call gone = unrouted("404", "url.path", "/carts/7");
+        List<Call> before = List.of(cart, cart, cart, home, icon);
+        for (Call refused :
+                List.of(
+                        gone,
+                        unrouted("401", "http.target", "/carts/7/?next=/a"),
+                        unrouted("404", "http.url", "http://shop:80/carts/8"))) {
+            assertThat(findings(before, List.of(icon, refused, refused)))
+                    .containsExactly(
+                            "web GET /carts/{id}: 3 → 0 requests, while 2 for its path were"
+                                    + " refused without a route");
+        }
+        assertThat(findings(before, List.of(cart, gone, gone, gone))).isEmpty();
+        assertThat(findings(before, List.of(PAGE, gone))).isEmpty();
+        // Nobody has visited the routes, and a browser or a scanner asks for something else.
+        Call scan = unrouted("404", "url.path", "/carts/7/.env");
+        assertThat(findings(before, List.of(PAGE, icon, icon, icon, scan, scan))).isEmpty();
+    }
+
+    private static Call unrouted(String code, String key, String path) {
+        return PAGE.named("GET").with("http.status_code", code).with(key, path);
     }
 
     @Test

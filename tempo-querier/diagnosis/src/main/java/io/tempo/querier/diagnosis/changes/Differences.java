@@ -36,7 +36,8 @@ final class Differences {
     private Differences() {}
 
     /** With {@code ofRuns}, it also finds the {@link RunChanges}. */
-    static List<Difference> in(CallTree tree, ComparedSamples sides, boolean ofRuns) {
+    static List<Difference> in(CallTree tree, ComparedSamples sides, boolean ofRuns)
+            throws InterruptedException {
         Optional<RunChanges> runs = ofRuns ? RunChanges.between(sides) : Optional.empty();
         List<Difference> found = new ArrayList<>();
         List<OperationNodes> tested = new ArrayList<>();
@@ -73,7 +74,7 @@ final class Differences {
                     .ifPresent(found::add);
         }
         if (runs.isPresent()) {
-            tree.nodes().forEach(node -> RunChanges.lostRoute(node, sides).ifPresent(found::add));
+            found.addAll(LostRoutes.in(tree, sides));
         }
         found.removeAll(RewrittenSql.replacements(found));
         List<Difference> blamed = new ArrayList<>(found);

@@ -7,7 +7,6 @@ import io.tempo.core.cause.Outcome;
 import io.tempo.core.names.MessageNormalizer;
 import io.tempo.core.tempopb.TraceCall;
 import io.tempo.core.tempopb.TraceCause;
-import io.tempo.querier.diagnosis.Operation;
 import io.tempo.querier.diagnosis.WeightedTrace;
 import io.tempo.querier.facts.ReportNumbers;
 
@@ -29,10 +28,10 @@ final class RunChanges {
     private static final int MAX_REQUESTS = 100;
 
     /** The same limit for all traces, which include those of frequent jobs. */
-    private static final int MAX_TRACES = 5000;
+    static final int MAX_TRACES = 5000;
 
     /** A single request cannot show that a number of calls is constant. */
-    private static final int MIN_REQUESTS = 2;
+    static final int MIN_REQUESTS = 2;
 
     private static final String NEW_ERROR = "new error in ";
     private static final String NEW_HANDLED_ERROR = "new handled error in ";
@@ -241,47 +240,6 @@ final class RunChanges {
                         one -> one.isOrigin() && one.calls().getRefused() == one.count() ? 1 : 0)
                 .average()
                 .orElse(0);
-    }
-
-    /**
-     * Returns that a route has no requests any more, while its service refuses more requests with
-     * its method. Those to a route that is gone, or refused before routing, lose the route's name.
-     */
-    static Optional<Difference> lostRoute(CallNode route, ComparedSamples sides) {
-        if (!route.isRoot() || !route.allVisits(CURRENT).isEmpty()) {
-            return Optional.empty();
-        }
-        List<NodeCalls> now = withoutRoute(sides.now(), route.operation());
-        int before = withoutRoute(sides.before(), route.operation()).size();
-        if (now.size() < before + MIN_REQUESTS) {
-            return Optional.empty();
-        }
-        return Optional.of(
-                new Difference(
-                        Difference.Kind.ERRORS,
-                        List.of(route),
-                        route.operation().service(),
-                        "%d → 0 requests, while %d → %d were refused without a route"
-                                .formatted(route.allVisits(BASELINE).size(), before, now.size()),
-                        0,
-                        1,
-                        0,
-                        ErrorChange.FAILURE,
-                        NodeCalls.typical(now)));
-    }
-
-    private static List<NodeCalls> withoutRoute(SampledRequests run, Operation route) {
-        String method = route.name().split(" ", 2)[0];
-        return run.traces().stream()
-                .filter(one -> one.outcome() == Outcome.REFUSED && !one.calls().isEmpty())
-                .map(one -> new NodeCalls(one, one.calls().getFirst()))
-                .filter(one -> one.calls().getServiceName().equals(route.service()))
-                .filter(
-                        one ->
-                                one.error().getLacksRoute()
-                                        ? one.calls().getName().startsWith(method)
-                                        : one.calls().getName().equals(method))
-                .toList();
     }
 
     /**
