@@ -444,7 +444,8 @@ public final class RouteWalk {
             byId.put(chunk.id(first + span), span);
         }
         Set<List<Object>> seen = new HashSet<>();
-        for (ErrorFact error : traces.errors(row)) {
+        List<ErrorFact> errors = traces.errors(row);
+        for (ErrorFact error : errors) {
             Integer span = byId.get(SpanFacts.shortId(error.spanId()));
             TraceCause fields = error.type().fields();
             ErrorKey group =
@@ -474,8 +475,21 @@ public final class RouteWalk {
                                     error.adjustedCount(),
                                     isProbe)
                             .withLifetime(lifetimeOf(span, fields));
-            visitor.visit(numberOf(key), error.second(), 1, totals[entries[span]] / 1000);
+            long attempts = fails ? attemptsOf(error, errors, entries[span], byId) : 1;
+            visitor.visit(numberOf(key), error.second(), attempts, totals[entries[span]] / 1000);
         }
+    }
+
+    /** Counts a trace's requests to one route that had an error, as when a caller retries. */
+    private long attemptsOf(
+            ErrorFact error, List<ErrorFact> all, int request, Map<Integer, Integer> byId) {
+        return all.stream()
+                .filter(other -> other.type().key().equals(error.type().key()))
+                .map(other -> byId.get(SpanFacts.shortId(other.spanId())))
+                .filter(span -> span != null && routeOf(entries[span]).equals(routeOf(request)))
+                .map(span -> entries[span])
+                .distinct()
+                .count();
     }
 
     /** Tells whether an error that began in a span is the end of what may be a stream. */

@@ -64,7 +64,10 @@ public record SeriesKey(
         QUEUE,
         /** The number of calls to a dependency, with their total duration. */
         CALLS,
-        /** The requests that failed because of an error, with their duration. */
+        /**
+         * The traces that failed because of an error, with their duration. Their calls are their
+         * requests to the route that had the error: several if these were retried.
+         */
         FAILURES,
         /**
          * The requests with an error that did not fail them, such as a handled error or a refusal.

@@ -69,7 +69,7 @@ final class IncidentChart {
                         "share",
                         (from, to) -> {
                             Share share = new Share(all.between(from, to), own.between(from, to));
-                            return share.all().stored() == 0 ? null : share.value();
+                            return share.all().stored() == 0 ? null : share.errorRate();
                         });
             }
             case DelayAnomaly delay ->

@@ -277,12 +277,12 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
 
     private Figure errorRate(ErrorAnomaly errors) {
         String route = errors.subject().route();
-        double before = errors.hasBaseline() ? errors.before().value() : 0;
+        double before = errors.hasBaseline() ? errors.before().errorRate() : 0;
         return new Figure(
                 before,
-                errors.inside().value(),
+                errors.inside().errorRate(),
                 (errors.hasBaseline() ? ReportNumbers.percent(before) + " → " : "")
-                        + ReportNumbers.percent(errors.inside().value())
+                        + ReportNumbers.percent(errors.inside().errorRate())
                         + " of "
                         + (route.isEmpty() ? "the requests to " : cut(route, MAX_NAME) + " in ")
                         + ownerOf(errors));

@@ -452,6 +452,18 @@ class FailedRequestsProperties {
         }
     }
 
+    @Example
+    void theErrorRateOfACalleeHasEveryAttemptOfAFailedRequest() throws Exception {
+        Call attempt = client("web", 6, server("cart", 5).failing("disk is full")).failing("500");
+        Call retried = server("web", 30, attempt, attempt, attempt).failing("500");
+        Planted outage = new Planted(720, 1020, 1, _ -> retried);
+
+        List<Incident> found = traffic.add(SECONDS, 1, outage).incidents("");
+
+        assertCounts(found, outage);
+        assertThat(found.getFirst().description().text()).contains("0% → 100% of serve in cart");
+    }
+
     private static Call in(String route, String message) {
         return request(server("cart", 5).named(route).failing(message));
     }

@@ -15,4 +15,9 @@ public record Share(RequestSums all, RequestSums bad) {
     public double value() {
         return all.requests() == 0 ? 0 : Math.min(1, bad.requests() / all.requests());
     }
+
+    /** For errors: as {@link #value}, but with each attempt of a request that was retried. */
+    public double errorRate() {
+        return all.requests() == 0 ? 0 : Math.min(1, bad.calls() / all.requests());
+    }
 }
