@@ -1,7 +1,7 @@
 import type { Range } from '../state/range';
 import type { Changes } from './changes';
 import { askDiagnosis } from './diagnosis';
-import type { Example } from './errors';
+import type { ErrorGroup, Example } from './errors';
 import { sharing } from './settled';
 
 /** One fault, and the harm that it did. */
@@ -32,6 +32,10 @@ export interface Incident {
   /** How often the fault has occurred in close succession, and when it first did. */
   occurrences: number;
   firstStartUnixMs: number;
+  /** The failed or slow requests, and their most frequent root operations. */
+  requests: number;
+  routes: ErrorGroup['roots'];
+  estimated: boolean;
   /** TraceQL for the failed or slow spans. */
   affectedQuery: string;
   /** Only with the parameter `chart`. */

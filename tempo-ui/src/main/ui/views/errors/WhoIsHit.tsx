@@ -1,4 +1,4 @@
-import type { Impact } from '../../api/errors';
+import type { ErrorGroup, Impact } from '../../api/errors';
 import { visible } from '../../api/values';
 import { about, count } from '../../parts/format';
 import { Warnings } from '../../parts/Parts';
@@ -27,6 +27,31 @@ function rootCondition(service: string, operation: string): Condition {
   return { field: '', operator: '', value: named };
 }
 
+function narrowed(spans: View, text: string, condition: Condition): string {
+  return linkTo({ ...spans, label: `${spans.label}, ${text}`, q: inTracesWith(spans.q!, condition) });
+}
+
+/** The root operations of some requests, each with a link to its part of the search `spans`. */
+export function Callers({
+  roots,
+  requests,
+  spans,
+  ...card
+}: {
+  roots: ErrorGroup['roots'];
+  requests: number;
+  spans: View;
+  notes: string[];
+  total?: number;
+}) {
+  const values = roots.map(({ service, operation, requests: own }) => ({
+    text: `${service} ${operation}`,
+    selected: own / requests,
+    link: narrowed(spans, `in ${service} ${operation}`, rootCondition(service, operation)),
+  }));
+  return <ShareCard title="Requests" values={values} {...card} />;
+}
+
 /** The operations, tenants, users, pods and versions of the requests with the errors of a group. */
 export function WhoIsHit({ impact, view }: { impact: Impact; view: View }) {
   const { group } = impact;
@@ -36,7 +61,6 @@ export function WhoIsHit({ impact, view }: { impact: Impact; view: View }) {
   const cards = impact.fields.filter((field, i) => hasCard(field) && keys.indexOf(keys[i]!) === i);
   const isSampled = group.examinedTraces < group.requests;
   const unlisted = group.messages.reduce((rest, { count: times }) => rest - times, group.requests);
-  const narrowed = (text: string, q: string) => linkTo({ ...spans, label: `${spans.label}, ${text}`, q });
   return (
     <div class="impact">
       <Warnings texts={impact.warnings} />
@@ -58,27 +82,18 @@ export function WhoIsHit({ impact, view }: { impact: Impact; view: View }) {
               selected: share,
               others: othersShare ?? undefined,
               link: literal
-                ? narrowed(
-                    `with ${withoutScope(key)} ${text}`,
-                    inTracesWith(group.query, { field: key, operator: '=', value: literal }),
-                  )
+                ? narrowed(spans, `with ${withoutScope(key)} ${text}`, { field: key, operator: '=', value: literal })
                 : undefined,
             }))}
           />
         ))}
         {group.roots.length > 1 && (
-          <ShareCard
-            title="Requests"
+          <Callers
+            roots={group.roots}
+            requests={group.requests}
+            spans={spans}
             notes={isSampled ? [`estimated from ${count(group.examinedTraces, 'trace')}`] : []}
             total={group.roots.length + group.omittedRoots}
-            values={group.roots.map(({ service, operation, requests }) => ({
-              text: `${service} ${operation}`,
-              selected: requests / group.requests,
-              link: narrowed(
-                `in ${service} ${operation}`,
-                inTracesWith(group.query, rootCondition(service, operation)),
-              ),
-            }))}
           />
         )}
       </div>

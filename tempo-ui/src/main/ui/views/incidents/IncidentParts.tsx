@@ -8,13 +8,17 @@ import type { Unit } from '../../api/metrics';
 import { search, type SearchAnswer } from '../../api/search';
 import { visible } from '../../api/values';
 import { Chart } from '../../parts/Chart';
+import { about, count } from '../../parts/format';
 import { factsOf, figureOf, Title } from '../../parts/IncidentCard';
 import type { Range } from '../../state/range';
-import { show } from '../../state/url';
+import { show, type View } from '../../state/url';
 import { ErrorDetails } from '../errors/ErrorDetails';
+import { Callers } from '../errors/WhoIsHit';
 import { withKnown } from '../search/useSearch';
 
 const TRACES = 20;
+/** The server lists so many. */
+const ROUTES = 5;
 /** A silence has no traces of its own, so those of so many seconds before it are listed. */
 const BEFORE_SILENCE = 900;
 
@@ -76,18 +80,28 @@ export function RootCause({ incident, range }: { incident: Incident; range: Rang
   // The groups also have errors of other traces, and of other environments if the title names one.
   const query = filter || title.startsWith(`[${environment}]`) ? affectedQuery : '';
   const during = { start: String(range.start), end: String(range.end) };
-  return (
-    cause && (
-      <section class="open-incident" aria-label="Root cause">
-        <ErrorDetails
-          id={cause.groups.join()}
-          example={example ?? undefined}
-          query={query}
-          range={range}
-          view={during}
-        />
-      </section>
-    )
+  return !cause ? (
+    <SlowCallers incident={incident} during={during} />
+  ) : (
+    <section class="open-incident" aria-label="Root cause">
+      <ErrorDetails id={cause.groups.join()} example={example ?? undefined} query={query} range={range} view={during} />
+    </section>
+  );
+}
+
+function SlowCallers({ incident, during }: { incident: Incident; during: View }) {
+  const { routes, requests, estimated, affectedQuery: q } = incident;
+  const unlisted = routes.reduce((rest, route) => rest - route.requests, requests);
+  const notes =
+    routes.length >= ROUTES && unlisted > 0
+      ? [`without ${about(estimated, count(unlisted, 'request'))} of other operations`]
+      : [];
+  return routes.length < 2 ? null : (
+    <section class="open-incident impact" aria-label="Who is affected">
+      <div class="differences">
+        <Callers roots={routes} requests={requests} spans={{ ...during, q, label: 'Slow requests' }} notes={notes} />
+      </div>
+    </section>
   );
 }
 

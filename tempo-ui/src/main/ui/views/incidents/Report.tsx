@@ -10,6 +10,7 @@ import { count, duration, zoneName } from '../../parts/format';
 import { titleOf } from '../../parts/IncidentCard';
 import { Warnings } from '../../parts/Parts';
 import type { Range } from '../../state/range';
+import { addressOf } from '../../state/url';
 import type { Annotations } from '../../trace/annotations';
 import { frameworkSpansIn } from '../../trace/framework';
 import { errorsIn } from '../../trace/model';
@@ -45,7 +46,9 @@ export async function saveReport(
     visible(titleOf(incident)),
     <article class="incident-page report">
       <header>
-        <h1 class="hint">{`Incident ${incident.id}`}</h1>
+        <h1 class="hint">
+          <a href={addressOf({ incident: incident.id, q: incident.filter })}>{`Incident ${incident.id}`}</a>
+        </h1>
         <Summary incident={incident}>
           <p class="hint">{`From ${utc(incident.startUnixMs)}, ${end}. Saved ${utc(Date.now())}. Time zone of the other times: ${zoneName()}.`}</p>
         </Summary>

@@ -4,11 +4,11 @@ import { HasBanner } from '../../state/missing';
 
 const LOOK_EVERY_MILLIS = 100;
 const POLICY = "default-src 'none'; style-src 'unsafe-inline'";
-/** What is of no use without a script or the server. */
+/** What is of no use without a script. */
 const CONTROLS = 'button:not(.fold), .reader, .more-differences, dt:has(+ .examples), .examples';
 
 /**
- * Renders views out of sight, and returns them as an HTML file without scripts or links. The browser serializes the
+ * Renders views out of sight, and returns them as an HTML file without scripts. The browser serializes the
  * elements, so text stays text. Rejects if a view has failed to load.
  */
 export async function staticPage(title: string, content: VNode, signal: AbortSignal): Promise<Blob> {
@@ -68,7 +68,7 @@ function freeze(stage: HTMLElement): void {
   stage
     .querySelectorAll('.fold')
     .forEach((fold) => fold.replaceWith(Object.assign(document.createElement('span'), { className: 'fold' })));
-  stage.querySelectorAll('a').forEach((link) => link.replaceWith(...link.childNodes));
+  stage.querySelectorAll<HTMLAnchorElement>('a[href]').forEach((link) => link.setAttribute('href', link.href));
   stage.querySelectorAll('details').forEach((fold) => (fold.open = false));
   // The rows of several waterfalls have the same ids.
   stage

@@ -47,7 +47,7 @@ class IncidentReportTest {
                 file = browser.saved(folder.resolve("incident-" + id + ".html"));
             }
         }
-        assertThat(Files.readString(file)).doesNotContain("url(", "@import", "localhost");
+        assertThat(Files.readString(file)).doesNotContain("url(", "@import");
 
         try (Browser.Visit _ = browser.visit(file.toUri().toString())) {
             browser.see("header", "30 requests failed");
@@ -59,13 +59,46 @@ class IncidentReportTest {
             assertThat(browser.count(".waterfall")).isEqualTo(3);
             // The page itself draws only the rows that are in view.
             assertThat(browser.count(".row")).isEqualTo(3 * (STEPS + 2));
-            assertThat(browser.count("script, img, link, button, [href], [src]")).isZero();
+            assertThat(browser.count("script, img, link, button, [src]")).isZero();
+            browser.see("header a[href*='/ui/?incident=']", "Incident");
+            assertThat(browser.count("[href]:not(a[href^='http'])")).isZero();
             assertThat(browser.requests()).isEmpty();
             browser.checkAccessibility();
             browser.size(390, 800);
             browser.checkWidth();
         } finally {
             browser.size(1440, 900);
+        }
+    }
+
+    @Test
+    void aSlowdownListsItsCallersOnThePageAndInTheReport(Browser browser, @TempDir Path folder)
+            throws Exception {
+        long end = Instant.now().getEpochSecond();
+        Shop shop = new Shop(1);
+        for (int age = 1500; age > 0; age--) {
+            int millis = age > 320 && age <= 600 ? 3000 : 20;
+            String caller = "caller-" + (char) ('a' + age % 7);
+            Shop.Made request = shop.root(caller, "GET /", (end - age) * 1_000_000_000, millis + 2);
+            request.call("stock", "count", 1, millis);
+            request.finish();
+        }
+        Path file;
+        try (RunningTempo tempo = new RunningTempo(folder)) {
+            tempo.send(shop.request());
+            try (Browser.Visit _ = browser.visit(tempo.address("/ui/?p=incidents"))) {
+                browser.click(".incident", "stock");
+                browser.saveIn(folder);
+                browser.see(".impact", "without 80 requests of other operations");
+                browser.click("button", "Download report");
+                String id = browser.address().replaceAll(".*incident=([^&]+).*", "$1");
+                file = browser.saved(folder.resolve("incident-" + id + ".html"));
+                browser.click(".impact a", "caller-b GET /");
+                browser.see("main", "40 traces");
+            }
+        }
+        try (Browser.Visit _ = browser.visit(file.toUri().toString())) {
+            browser.see(".impact a", "caller-b GET /");
         }
     }
 
