@@ -56,7 +56,7 @@ export function WhatChanged() {
           />
         </RangeAnswer.Provider>
       ) : (
-        <Loading text="Comparing …" />
+        whole.running && <Loading text="Comparing …" />
       )}
     </>
   );

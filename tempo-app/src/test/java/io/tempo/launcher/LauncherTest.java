@@ -30,7 +30,8 @@ final class LauncherTest {
         StringBuilder argument = new StringBuilder();
         boolean isQuoted = false;
         int backslashes = 0;
-        for (char c : line.toCharArray()) {
+        for (int i = 0; i < line.length(); i++) {
+            char c = line.charAt(i);
             if (c == '\\') {
                 backslashes++;
                 continue;

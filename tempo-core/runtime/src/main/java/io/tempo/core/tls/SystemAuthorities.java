@@ -51,7 +51,7 @@ public final class SystemAuthorities extends Provider {
         TrustManager system =
                 new ServerAuthorities(
                         "the system's authorities, SSL_CERT_FILE or SSL_CERT_DIR",
-                        Suppliers.memoize(() -> load(environment))::get);
+                        Suppliers.memoize(() -> load(environment)));
         putService(
                 new Service(this, "TrustManagerFactory", ALGORITHM, "", null, null) {
                     @Override

@@ -459,8 +459,10 @@ class ErrorGroupsTest {
                 .extracting(
                         one -> one.text().lines().toList().getLast().strip(), one -> one.traces())
                 .containsExactly(tuple("at Shop.Order.Pay()", 9), tuple("at Shop.Cart.Add()", 3));
-        String query = "{ trace:id = `%s` && event.exception.stacktrace =~ `(?s).*Cart.*` }";
-        assertThat(source.count(query.formatted(found.getLast().traceID()))).isOne();
+        String query =
+                "{ trace:id = `%s` && event.exception.stacktrace =~ `(?s).*Cart.*` }"
+                        .formatted(found.getLast().traceID());
+        assertThat(source.count(query)).isOne();
     }
 
     @Test
