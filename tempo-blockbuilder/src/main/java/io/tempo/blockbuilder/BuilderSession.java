@@ -14,6 +14,7 @@ import io.tempo.core.ingest.kafka.SpanLogAdmin;
 import io.tempo.core.ingest.kafka.SpanLogDecoder;
 import io.tempo.core.ingest.kafka.SpanLogReader;
 import io.tempo.core.ingest.kafka.SpanLogTick;
+import io.tempo.core.ingest.kafka.SpanLogTopic;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
 import io.tempo.core.model.SizeSettings;
 import io.tempo.core.model.TenantId;
@@ -513,7 +514,7 @@ final class BuilderSession implements AutoCloseable {
                 bytes < size.maxBytes() / 2
                         ? size.cycle()
                         : Duration.ofMillis(ended.next.section().firstMillis() - section.firstMillis());
-        smallBlocks.check(tenants, length, admin.partitions());
+        smallBlocks.check(tenants, length, SpanLogTopic.used(settings.kafka(), admin.partitions(), p.number() + 1));
         FutureTask<Set<TenantId>> blocks =
                 new FutureTask<>(() -> writer.write(section, ended.end.offset(), tenants, overtaken));
         return Optional.of(new Writing(ended, List.copyOf(ids), overtaken, blocks));

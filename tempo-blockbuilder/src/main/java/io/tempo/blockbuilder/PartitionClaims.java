@@ -31,7 +31,7 @@ import java.util.TreeMap;
 
 /**
  * Divides the partitions that are configured for no running block-builder among those that run.
- * Distributors write to all partitions, and Kafka does not know consumers with fixed ones.
+ * Distributors write to those too, and Kafka does not know consumers with fixed ones.
  *
  * <p>Each renews its entry in {@code span-log.<topic>.block-builders.json}: {@code {"<instance>":
  * {"renewed": <unix milliseconds>, "partitions": […]}}}. An entry that an observer has seen

@@ -26,7 +26,7 @@ final class SmallBlocks {
      *
      * @param tenants of one section
      * @param length the time from this section to the next
-     * @param partitions of the topic
+     * @param partitions that distributors write to
      */
     void check(List<TenantSpans> tenants, Duration length, int partitions) {
         long perHour = avoidablePerHour(tenants, length, partitions);

@@ -113,12 +113,12 @@ record KafkaLiveStoreSettings(
         int session = Math.toIntExact(sessionTimeout.toMillis());
         map.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, session);
         map.put(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, Math.min(3_000, session / 3));
-        map.put(ConsumerConfig.FETCH_MIN_BYTES_CONFIG, LEAST_FETCH_BYTES);
+        int ofOne = Math.clamp(FETCHED_BYTES / partitions, LEAST_FETCHED_OF_ONE, MOST_FETCHED_OF_ONE);
+        // One partition may be the only one in use, and its backlog must end the broker's wait.
+        map.put(ConsumerConfig.FETCH_MIN_BYTES_CONFIG, Math.min(LEAST_FETCH_BYTES, ofOne));
         map.put(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, FETCH_WAIT_MILLIS);
         map.put(ConsumerConfig.FETCH_MAX_BYTES_CONFIG, FETCH_BYTES);
-        map.put(
-                ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG,
-                Math.clamp(FETCHED_BYTES / partitions, LEAST_FETCHED_OF_ONE, MOST_FETCHED_OF_ONE));
+        map.put(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, ofOne);
         map.put(ConsumerConfig.MAX_POLL_RECORDS_CONFIG, RECORDS_PER_POLL);
         map.put(ConsumerConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, READER_ANSWER_MILLIS);
         return map;

@@ -24,4 +24,13 @@ class KafkaLiveStoreSettingsTest {
         assertThat((long) partitions * ofOne).isLessThanOrEqualTo(64 << 20);
         assertThat(ofOne).isBetween(64 << 10, 8 << 20);
     }
+
+    @ParameterizedTest
+    @ValueSource(ints = {12, 257, 1_000})
+    void theBacklogOfOnePartitionEndsTheBrokersWait(int partitions) {
+        var consumer = settings.consumer(partitions);
+        assertThat((int) consumer.get(ConsumerConfig.FETCH_MIN_BYTES_CONFIG))
+                .isLessThanOrEqualTo(
+                        (int) consumer.get(ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG));
+    }
 }

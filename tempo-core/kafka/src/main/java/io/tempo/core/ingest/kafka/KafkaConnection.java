@@ -153,7 +153,10 @@ final class KafkaConnection implements AutoCloseable {
 
     /** Tells that a record was acknowledged. */
     void delivered(Link by) {
-        heardNanos = System.nanoTime();
+        // Only the brokers can tell that other distributors use more partitions.
+        if (by.partitions == by.topicPartitions || kafka.writePartitions() > 0) {
+            heardNanos = System.nanoTime();
+        }
         if (problem != null) {
             lock.lock();
             try {

@@ -42,7 +42,7 @@ public final class SpanLogAssignor implements ConsumerPartitionAssignor, Configu
             Map<String, Object> consumer, IngestConfig.Kafka kafka, String instance) {
         consumer.put(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, instance);
         consumer.put(KAFKA, kafka);
-        // A group uses the second while it has members of Tempo or of version 0.12.
+        // A group uses the second while it has members of Tempo, of 0.12, or of another name().
         consumer.put(
                 ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG,
                 List.of(
@@ -57,7 +57,8 @@ public final class SpanLogAssignor implements ConsumerPartitionAssignor, Configu
 
     @Override
     public String name() {
-        return "tempo-span-log";
+        // Brokers rebalance at the restart of a static member only if the name changes.
+        return "tempo-span-log-" + kafka.writePartitions();
     }
 
     @Override

@@ -121,9 +121,9 @@ public record SpanLogTopic(Uuid id, int partitions, int replicas) {
      * How many partitions, from the first on, distributors write to. Each gives blocks of its own,
      * so spare ones are left empty.
      *
-     * @param withRecords as {@link #awaitLeaders} returns it
+     * @param withRecords the number of partitions up to the last that has had records
      */
-    static int used(IngestConfig.Kafka kafka, int partitions, int withRecords) {
+    public static int used(IngestConfig.Kafka kafka, int partitions, int withRecords) {
         if (kafka.writePartitions() > 0) {
             return Math.min(kafka.writePartitions(), partitions);
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.opentelemetry.proto.trace.v1.ScopeSpans;
 import io.tempo.core.otlp.OtlpScanner;
+import io.tempo.core.testing.Eventually;
 import io.tempo.core.testing.Seeds;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 
@@ -89,6 +90,45 @@ final class SparePartitionsTest extends SpanSinkKit<SimulatedKafka> {
     }
 
     @Test
+    void aBusyDistributorFindsAPartitionThatHadNoLeaderAtItsStart() throws Exception {
+        var kafka = config(TOPIC, broker.address(), "");
+        try (Admin admin = broker.admin();
+                Producer<byte[], byte[]> tempo =
+                        broker.clients().producer(ProducerSettings.of(kafka, 64 << 20))) {
+            admin.createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) 1))).all().get();
+            tempo.send(new ProducerRecord<>(TOPIC, 19, null, new byte[1])).get();
+        }
+        broker.loseLeaders(TOPIC, 19);
+        try (KafkaSpanSink sink = connected(kafka)) {
+            assertThat(sink.partitions()).hasValue(12);
+            broker.electLeaders(TOPIC);
+
+            Eventually.until(
+                    "it writes to the same partitions as other distributors",
+                    () -> {
+                        sink.push(TENANT, batch(1, 1));
+                        return sink.partitions().orElseThrow() == 20;
+                    });
+        }
+    }
+
+    /** Brokers rebalance at the restart of a static member only if the protocol changes. */
+    @Test
+    void anotherNumberOfPartitionsIsAnotherProtocol() {
+        assertThat(IntStream.of(0, 12, 20).mapToObj(key -> assignor(key).name()))
+                .doesNotHaveDuplicates();
+    }
+
+    private SpanLogAssignor assignor(int writePartitions) {
+        Map<String, Object> settings = new HashMap<>();
+        String key = "    write_partitions: " + writePartitions + "\n";
+        SpanLogAssignor.join(settings, config(TOPIC, broker.address(), key), "member");
+        SpanLogAssignor assignor = new SpanLogAssignor();
+        assignor.configure(settings);
+        return assignor;
+    }
+
+    @Test
     void partitionsInUseAreSpreadEvenlyAndMoveOnlyWhenTheyMust() {
         Random random = new Random(Seeds.ofRun());
         int used = 12 + random.nextInt(40);
@@ -128,10 +168,7 @@ final class SparePartitionsTest extends SpanSinkKit<SimulatedKafka> {
 
     /** Runs one round, in which no partition may pass straight from one member to another. */
     private int rebalance(Map<String, List<TopicPartition>> owned, int used, int generation) {
-        Map<String, Object> settings = new HashMap<>();
-        SpanLogAssignor.join(settings, config(TOPIC, broker.address(), ""), "member");
-        SpanLogAssignor assignor = new SpanLogAssignor();
-        assignor.configure(settings);
+        SpanLogAssignor assignor = assignor(0);
         Node[] nodes = {new Node(1, "localhost", 1)};
         List<PartitionInfo> partitions =
                 IntStream.range(0, PARTITIONS)
