@@ -45,9 +45,7 @@ public final class SpanLogAssignor implements ConsumerPartitionAssignor, Configu
         // A group uses the second while it has members of Tempo, of 0.12, or of another name().
         consumer.put(
                 ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG,
-                List.of(
-                        SpanLogAssignor.class.getName(),
-                        CooperativeStickyAssignor.class.getName()));
+                List.of(SpanLogAssignor.class, CooperativeStickyAssignor.class));
     }
 
     @Override
