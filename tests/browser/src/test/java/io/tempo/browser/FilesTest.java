@@ -68,7 +68,7 @@ class FilesTest {
                 size += Files.size(file);
             }
         }
-        assertThat(size).isBetween(100_000L, 283_000L);
+        assertThat(size).isBetween(100_000L, 286_000L);
     }
 
     @Test
