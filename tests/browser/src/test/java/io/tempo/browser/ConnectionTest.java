@@ -252,7 +252,7 @@ class ConnectionTest {
         gateway.hold("POST /tempopb.*");
         browser.run(
                 "history.pushState(null, '', '?order=longest'); dispatchEvent(new"
-                    + " Event('popstate'))");
+                        + " Event('popstate'))");
         browser.see(".working button", "Cancel");
         browser.see(".found a[href*='p=trace']", "").click();
         browser.see("main.trace", "GET /");
