@@ -172,7 +172,7 @@ class ThousandsOfErrorsTest {
                         source.ask(traces -> ErrorGroups.impact(traces, RANGE, 10, fraud.id()))
                                 .orElseThrow()
                                 .text())
-                .isEqualTo("500 requests, 2% buya");
+                .isEqualTo("500 requests, 2% shop0 buya");
     }
 
     @Test
