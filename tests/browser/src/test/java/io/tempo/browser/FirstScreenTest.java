@@ -90,7 +90,7 @@ class FirstScreenTest {
         open(browser, "Search", "");
         browser.see(".durations .period", "");
         browser.click(".incident", "disk full");
-        browser.see(".open-incident .full-message", "disk full");
+        browser.see(".open-incident .exception", "disk full");
     }
 
     @Test
