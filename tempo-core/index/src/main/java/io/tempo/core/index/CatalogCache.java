@@ -28,7 +28,10 @@ final class CatalogCache {
 
     private static final Duration LIFETIME = Duration.ofSeconds(15);
 
-    /** For how long after its start queries wait for a read that they can do without. */
+    /**
+     * A query that can use an older catalog, or none, waits for a new one only until its read has
+     * taken this long. So a slow bucket delays only the first queries.
+     */
     private static final Duration OPTIONAL_WAIT = Duration.ofSeconds(2);
 
     private final ObjectStore objects;
