@@ -30,6 +30,11 @@ record LoggedSpans(SpanLogSurvey survey, IngestConfig.Kafka kafka, ObjectStore o
         implements RecentSpans {
 
     @Override
+    public boolean isMonolithic() {
+        return false;
+    }
+
+    @Override
     public String mark(TenantId tenant) throws IOException {
         StringJoiner ends = new StringJoiner(",");
         for (SpanLogStatus.Partition partition : status().partitions()) {

@@ -21,7 +21,25 @@ public interface RecentSpans {
                 public boolean areStored(TenantId tenant, String mark) {
                     return true;
                 }
+
+                @Override
+                public boolean isMonolithic() {
+                    return false;
+                }
             };
+
+    /**
+     * Whether live-stores, queriers and the scheduler share a process, with or without replicas.
+     * Otherwise a redaction cannot ask queriers which blocks they read, and waits for their polls.
+     */
+    default boolean isMonolithic() {
+        return true;
+    }
+
+    /** Whether a replica can join at any time, and flush spans that no report has covered. */
+    default boolean hasReplicas() {
+        return instances().isPresent();
+    }
 
     /**
      * Marks the spans that a tenant has sent so far, and starts to flush them if it can.
@@ -71,7 +89,7 @@ public interface RecentSpans {
     interface Holders {
         /**
          * Those that may still have spans before the mark, also if they were only seen in an
-         * earlier call. Live-stores of version 0.10 report nothing, and are left out.
+         * earlier call.
          *
          * @throws IOException if that cannot be determined now
          */

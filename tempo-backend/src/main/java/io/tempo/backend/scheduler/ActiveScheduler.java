@@ -106,7 +106,7 @@ final class ActiveScheduler {
                                 context.sizes(),
                                 new CompactionOutlook(stateStore, context, merges, jobLock),
                                 context.clocks(),
-                                context.settings().quietAfter(),
+                                context.quietAfter(),
                                 SILENCE));
         this.redactions =
                 new RedactionQueue(

@@ -222,7 +222,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         }
 
         now.maintain();
-        if (context.settings().monolithic()) {
+        if (context.recent().isMonolithic()) {
             local.register(state, now.stateStore().document());
             local.dropObsolete(state, now.stateStore().document());
         }
@@ -253,7 +253,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
 
     private void reportToLeaseHolder() {
         Instant now = context.clocks().monotonic();
-        if (!context.settings().monolithic() || now.isBefore(reportedAt.plus(Lease.RENEWAL))) {
+        if (!context.recent().isMonolithic() || now.isBefore(reportedAt.plus(Lease.RENEWAL))) {
             return;
         }
         reportedAt = now;
@@ -418,7 +418,7 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
 
     private void deregister() {
         // A store that is failing would only delay the shutdown.
-        if (context.settings().monolithic()
+        if (context.recent().isMonolithic()
                 && leaseKeeper.problem().isEmpty()
                 && reporter.problem().isEmpty()) {
             try {

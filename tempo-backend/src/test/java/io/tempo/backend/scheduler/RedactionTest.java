@@ -764,6 +764,11 @@ class RedactionTest {
                     }
 
                     @Override
+                    public boolean isMonolithic() {
+                        return false;
+                    }
+
+                    @Override
                     public Holders holders(String mark) {
                         return () -> List.copyOf(holders);
                     }

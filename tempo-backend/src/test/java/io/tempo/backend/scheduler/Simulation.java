@@ -11,6 +11,7 @@ import io.tempo.backend.scheduler.state.RetentionPolicy;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.backend.scheduler.state.SchedulerMetrics;
 import io.tempo.backend.scheduler.state.SchedulerSettings;
+import io.tempo.backend.scheduler.state.ScriptedRecentSpans;
 import io.tempo.backend.worker.BlockIndexer;
 import io.tempo.backend.worker.BlockRewriter;
 import io.tempo.core.block.BlockMeta;
@@ -22,6 +23,7 @@ import io.tempo.core.block.SortedTraces;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.config.Config;
+import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.memory.MemoryAccount;
@@ -71,7 +73,7 @@ final class Simulation {
     /** For servers that are started from now on. */
     boolean tiered;
 
-    RecentSpans recent = RecentSpans.NONE;
+    RecentSpans recent;
     Disk.Room room = new Disk.Room(1L << 40, 1L << 40);
     Disk disk = () -> room;
     int manyBlocks = SchedulerSettings.MANY_BLOCKS;
@@ -87,6 +89,7 @@ final class Simulation {
      */
     Simulation(String yaml) {
         config = ConfigLoader.fromYaml(yaml);
+        recent = config.target() == Target.ALL ? new ScriptedRecentSpans() : RecentSpans.NONE;
     }
 
     static CompactionPolicy keepFor(Duration retention, String key) {

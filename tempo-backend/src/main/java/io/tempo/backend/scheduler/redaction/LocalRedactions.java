@@ -106,7 +106,7 @@ public final class LocalRedactions {
             }
             if (own.copies == null && recent.areStored(redaction.tenant(), own.mark)) {
                 own.copies = recent.copies(redaction.tenant());
-                if (redaction.rewritten() != null && recent.instances().isPresent()) {
+                if (redaction.rewritten() != null && recent.hasReplicas()) {
                     own.lateCopiesNanos = OptionalLong.of(context.clocks().nanos());
                 }
             }

@@ -52,8 +52,7 @@ import java.util.stream.Collectors;
  * </ol>
  *
  * <p>Step 5 also waits for as long as live-stores normally keep a block, because their reports of
- * dropped spans can be incomplete. Live-stores of release 0.10 report nothing, and a live-store in
- * a new consumer group reads old records again.
+ * dropped spans can be incomplete. A live-store in a new consumer group reads old records again.
  *
  * <p>The set of clean blocks is not stored, so a new lease holder examines all blocks again. With
  * {@code keepLaterSpans}, it examines only the blocks that existed before step 4, which the object
@@ -210,7 +209,7 @@ public final class RedactionRun {
         if (examined) {
             noteEarlierBlocks();
         }
-        if (context.settings().monolithic() && (examined || redaction.rewritten() != null)) {
+        if (context.recent().isMonolithic() && (examined || redaction.rewritten() != null)) {
             deleteBlocksWithoutSuccessor();
         }
         if (!examined) {
@@ -352,7 +351,7 @@ public final class RedactionRun {
     }
 
     private Optional<String> hide(Redaction redaction) throws IOException {
-        boolean immediate = context.settings().monolithic();
+        boolean immediate = context.recent().isMonolithic();
         if (redaction.rewritten() == null) {
             // First, or other processes could cache a day file again after their last poll.
             Optional<String> obstacle = parts.indexes().erase(tenant, clean);
@@ -378,7 +377,7 @@ public final class RedactionRun {
                                 report -> round.equals(report.refreshed()),
                                 "refreshed its block list");
         if (obstacle.isEmpty()) {
-            if (context.recent().instances().isPresent()) {
+            if (context.recent().hasReplicas()) {
                 // A replica may have joined and flushed during the last refresh.
                 parts.refresh().run();
             }
@@ -435,9 +434,8 @@ public final class RedactionRun {
     }
 
     private Optional<String> awaitLiveStores(Redaction redaction) throws IOException {
-        // The fixed wait covers live-stores of version 0.10, which report nothing, and those that
-        // start now and read recent records again.
-        Duration wait = context.settings().liveStoreCopies();
+        // The fixed wait covers live-stores that start now, and read recent records again.
+        Duration wait = context.liveStoreCopies();
         boolean hasWaited = context.clocks().hasPassed(wait, settledAt);
         Optional<String> obstacle = liveStores.obstacle(hasWaited);
         if (obstacle.isPresent()) {

@@ -14,6 +14,7 @@ import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
 
 import java.time.Clock;
+import java.time.Duration;
 import java.util.function.Function;
 
 /**
@@ -34,6 +35,8 @@ public record SchedulerContext(
         RecentSpans recent,
         Disk disk,
         String process) {
+
+    private static final Duration QUIET = Duration.ofMinutes(2);
 
     /**
      * The context of a scheduler in this process.
@@ -69,5 +72,20 @@ public record SchedulerContext(
                 HostName.get()
                         + ":"
                         + config.liveStore().wal().path().toAbsolutePath().normalize());
+    }
+
+    /** A tenant whose newest block ended this long ago has stopped sending spans. */
+    public Duration quietAfter() {
+        // A separate scheduler learns of blocks only when it polls.
+        return recent.isMonolithic()
+                ? QUIET
+                : QUIET.plus(settings.receivedBlocksInterval().multipliedBy(2));
+    }
+
+    /** How long the live-stores of other processes keep spans after these are in blocks. */
+    public Duration liveStoreCopies() {
+        return recent.isMonolithic()
+                ? Duration.ZERO
+                : settings.linked().plus(settings.listPropagation());
     }
 }

@@ -5,7 +5,6 @@ import io.tempo.core.config.BackendSchedulerConfig;
 import io.tempo.core.config.Config;
 import io.tempo.core.config.LiveStoreConfig;
 import io.tempo.core.config.RetentionConfig;
-import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.storage.blocks.BlockListPoller;
 
@@ -31,7 +30,6 @@ import java.time.Duration;
  * @param leastFreeBytes of the blocks' disk; with less, live-stores are about to refuse spans
  * @param linked how long live-stores keep a block, with hard links to its files
  * @param listPropagation how long other processes may read blocks that were replaced
- * @param monolithic whether this process has its own live-store and answers queries itself
  */
 public record SchedulerSettings(
         MergeLimits limits,
@@ -49,13 +47,10 @@ public record SchedulerSettings(
         Duration bulkDeleteDelay,
         long leastFreeBytes,
         Duration linked,
-        Duration listPropagation,
-        boolean monolithic) {
+        Duration listPropagation) {
 
     /** Queries may be planned with a list of blocks that is this many polls old. */
     private static final int POLLS = 4;
-
-    private static final Duration QUIET = Duration.ofMinutes(2);
 
     private static final int DEFAULT_CONCURRENCY = 10;
 
@@ -104,24 +99,12 @@ public record SchedulerSettings(
                 worker.bulkDeleteDelay(),
                 2 * live.maxBlockBytes() * live.assuredWriters(),
                 live.completeBlockTimeout().plus(live.blockReclaimGrace()),
-                poll.multipliedBy(POLLS),
-                config.target() == Target.ALL);
+                poll.multipliedBy(POLLS));
     }
 
     /** How long other processes may trust a block list that lacks a new block. */
     public Duration listValidity() {
         return BlockListPoller.reliableFor(/* interval= */ receivedBlocksInterval);
-    }
-
-    /** A tenant whose newest block ended this long ago has stopped sending spans. */
-    public Duration quietAfter() {
-        // A separate scheduler learns of blocks only when it polls.
-        return monolithic ? QUIET : QUIET.plus(receivedBlocksInterval.multipliedBy(2));
-    }
-
-    /** How long the live-stores of other processes keep spans after these are in blocks. */
-    public Duration liveStoreCopies() {
-        return monolithic ? Duration.ZERO : linked.plus(listPropagation);
     }
 
     private static Duration longer(Duration a, Duration b) {

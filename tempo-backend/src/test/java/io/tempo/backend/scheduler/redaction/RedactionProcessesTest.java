@@ -60,7 +60,7 @@ final class RedactionProcessesTest {
     }
 
     private void useMicroservices() {
-        kit.monolithic = false;
+        kit.recent.monolithic = false;
         redactions.restart();
     }
 

@@ -401,7 +401,7 @@ final class RedactionStepsTest {
     @ValueSource(booleans = {true, false})
     void aMonolithDeletesBlocksWithoutASuccessorOnceAllAreExamined(boolean monolithic)
             throws IOException {
-        kit.monolithic = monolithic;
+        kit.recent.monolithic = monolithic;
         redactions.restart();
         BlockMeta emptied = kit.markCompacted(kit.block());
         kit.block();

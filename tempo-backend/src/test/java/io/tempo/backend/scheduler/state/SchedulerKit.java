@@ -67,8 +67,6 @@ public final class SchedulerKit {
     public int maxJobsPerTenant = 1;
     public long maxBytes;
     public Duration bulkDeleteDelay = Duration.ofDays(1);
-    public boolean monolithic = true;
-
     private final BlockListPoller poller =
             new BlockListPoller(
                     store,
@@ -117,8 +115,7 @@ public final class SchedulerKit {
                         bulkDeleteDelay,
                         /* leastFreeBytes= */ 0,
                         /* linked= */ Duration.ofMinutes(20),
-                        /* listPropagation= */ Duration.ofMinutes(4),
-                        monolithic);
+                        /* listPropagation= */ Duration.ofMinutes(4));
         BlockStore faulty = blockStore(objects);
         return new SchedulerContext(
                 settings,

@@ -29,6 +29,8 @@ public final class ScriptedRecentSpans implements RecentSpans {
     public boolean lacksLiveStores;
     public boolean awaitsTakeover;
 
+    public boolean monolithic = true;
+
     /** Asked each time that a redaction looks for other processes. */
     public Supplier<Optional<Instances>> instances = Optional::empty;
 
@@ -70,6 +72,11 @@ public final class ScriptedRecentSpans implements RecentSpans {
     @Override
     public Optional<Instances> instances() {
         return instances.get();
+    }
+
+    @Override
+    public boolean isMonolithic() {
+        return monolithic;
     }
 
     @Override
