@@ -54,7 +54,7 @@ public final class CallCounts {
 
     private static final int MAX_COARSE_BUCKETS = 64;
 
-    /** How many traces {@link #addLinks} handles between two checks of the budget. */
+    /** How many traces {@link #addSplitCalls} handles between two checks of the budget. */
     private static final int TRACES_PER_CHECK = 1 << 12;
 
     private static final int GROUP_BYTES = 200;
@@ -338,12 +338,13 @@ public final class CallCounts {
      * @param weights by the key of a source, how many stored spans each of its joined spans stands
      *     for; 0 if its spans were not counted
      */
-    public void addLinks(FragmentJoin join, CountSpec spec, ToDoubleFunction<SourceId> weights) {
-        addLinks(join, spec, weights, _ -> true);
+    public void addSplitCalls(
+            FragmentJoin join, CountSpec spec, ToDoubleFunction<SourceId> weights) {
+        addSplitCalls(join, spec, weights, _ -> true);
     }
 
-    /** As the other {@code addLinks}, for the traces whose keys pass a test. */
-    public void addLinks(
+    /** As the other {@code addSplitCalls}, for the traces whose keys pass a test. */
+    public void addSplitCalls(
             FragmentJoin join,
             CountSpec spec,
             ToDoubleFunction<SourceId> weights,
@@ -460,8 +461,8 @@ public final class CallCounts {
     }
 
     /**
-     * The keys of the traces of which {@link #addLinks} needs all spans; see {@link SharedIdCalls}
-     * and {@link JoinedCalls}.
+     * The keys of the traces of which {@link #addSplitCalls} needs all spans; see {@link
+     * SharedIdCalls} and {@link JoinedCalls}.
      */
     public static KeyBloomFilter sharedIdTraces(CallCounts... counts) {
         List<Long> keys = Stream.of(counts).flatMap(one -> one.sharedIdTraces.stream()).toList();

@@ -34,7 +34,7 @@ public record CountCalls(CountSpans ofSources) implements JoinQuery<CountCalls.R
 
             @Override
             Result finish(FragmentJoin join) {
-                sums.calls.addLinks(
+                sums.calls.addSplitCalls(
                         join, ofSources.spec(), _ -> ofSources.selectedTraces().weightOfSplit());
                 return sums;
             }

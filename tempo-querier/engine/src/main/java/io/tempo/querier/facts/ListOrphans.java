@@ -34,12 +34,25 @@ public record ListOrphans(ReadWindow window, boolean withRoots) implements FactQ
     static final int HAS_ERRORS = 3;
     static final int HAS_RANDOM_ID = 4;
 
-    /**
-     * The column with the id of the span whose parent is missing, if {@link #withRoots} is set;
-     * otherwise 0. If the window {@linkplain ReadWindow#skipsSuccesses skips successes}, it has a
-     * hash of the span's operation instead, for {@link OrphanSelection}.
-     */
-    static final int ID = 5;
+    /** The column with the {@link #spanId} or the {@link #operation}. */
+    private static final int ID = 5;
+
+    static final int COLUMNS = ID + 1;
+
+    /** Returns the id of an orphan; 0 unless the query has listed roots too. */
+    static int spanId(PackedColumns list, int row) {
+        return list.getInt(ID, row);
+    }
+
+    /** Returns the hash of an orphan's operation, if the query has skipped successes. */
+    static int operation(PackedColumns list, int row) {
+        return list.getInt(ID, row);
+    }
+
+    /** Copies a row that has an {@link #operation}, as if it were listed without one. */
+    static void copyWithoutOperation(PackedColumns list, int row, PackedColumns.Builder copies) {
+        copies.addRow(list, row).set(ID, 0);
+    }
 
     /** Returns how many orphans of a result list have errors in their block. */
     public static long countFailing(PackedColumns list) {
@@ -48,7 +61,7 @@ public record ListOrphans(ReadWindow window, boolean withRoots) implements FactQ
 
     /**
      * Returns whether the result list of one row group shows {@linkplain FactSource#hasRandomIds
-     * random trace ids}. Release 0.10 may wrongly deny it.
+     * random trace ids}.
      */
     public static boolean showsRandomIds(PackedColumns list) {
         return list.rows() > 0 && list.getInt(HAS_RANDOM_ID, 0) != 0;

@@ -27,8 +27,8 @@ public final class OrphanSelection {
     private static final int MAX_CANDIDATES = 100_000;
 
     private final HashIndex failing = new HashIndex(0);
-    private final PackedColumns.Builder ofFailing = new PackedColumns.Builder(ListOrphans.ID + 1);
-    private final PackedColumns.Builder candidates = new PackedColumns.Builder(ListOrphans.ID + 1);
+    private final PackedColumns.Builder ofFailing = new PackedColumns.Builder(ListOrphans.COLUMNS);
+    private final PackedColumns.Builder candidates = new PackedColumns.Builder(ListOrphans.COLUMNS);
     private final Multiset<Integer> operations = HashMultiset.create();
 
     /** Notes the traces in the result of a {@link ListOrphans} job on fragments with errors. */
@@ -41,9 +41,9 @@ public final class OrphanSelection {
     /** Adds the result of a job on all fragments, after all calls of {@link #addFailing}. */
     public void add(PackedColumns list) {
         for (int row = 0; row < list.rows(); row++) {
-            int operation = list.getInt(ListOrphans.ID, row);
+            int operation = ListOrphans.operation(list, row);
             if (failing.find(list.get(ListOrphans.KEY, row)) >= 0) {
-                ofFailing.addRow(list, row).set(ListOrphans.ID, 0);
+                ListOrphans.copyWithoutOperation(list, row, ofFailing);
             } else if (candidates.rows() < MAX_CANDIDATES
                     && operations.add(operation, 1) < RARE_ORPHANS) {
                 candidates.addRow(list, row);
@@ -70,10 +70,10 @@ public final class OrphanSelection {
             }
         }
         PackedColumns all = candidates.build();
-        PackedColumns.Builder ofRare = new PackedColumns.Builder(ListOrphans.ID + 1);
+        PackedColumns.Builder ofRare = new PackedColumns.Builder(ListOrphans.COLUMNS);
         for (int row = 0; row < all.rows(); row++) {
-            if (rare.contains(all.getInt(ListOrphans.ID, row))) {
-                ofRare.addRow(all, row).set(ListOrphans.ID, 0);
+            if (rare.contains(ListOrphans.operation(all, row))) {
+                ListOrphans.copyWithoutOperation(all, row, ofRare);
             }
         }
         return OrphanSpans.sparse(List.of(ofFailing.build(), ofRare.build()));

@@ -60,7 +60,7 @@ public record OrphanSpans(
         for (PackedColumns list : lists) {
             for (int row = 0; row < list.rows(); row++) {
                 int parent = list.getInt(ListOrphans.PARENT_ID, row);
-                int id = list.getInt(ListOrphans.ID, row);
+                int id = ListOrphans.spanId(list, row);
                 if (parent == 0 || id != 0) {
                     int known = tops.size();
                     long top = keyOf(keyOf(list.get(ListOrphans.KEY, row), parent), ~id);

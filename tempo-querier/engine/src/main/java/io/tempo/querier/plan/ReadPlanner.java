@@ -163,14 +163,14 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
     }
 
     /**
-     * Lowers the share of a complete plan if it selects more traces than a request wants to read.
-     * The blocks stay the same, and {@link #failures} reads what the sample must not miss.
+     * Lowers the share of a plan for all blocks if it selects more traces than a request wants to
+     * read. The blocks stay the same, and {@link #failures} reads what the sample must not miss.
      *
      * @param selected the fraction of the range's traces that pass the filter
      */
     public FactPlan within(long maxTraces, FactPlan plan, double selected)
             throws MissingStatistics {
-        if (!(plan.coverage() instanceof Coverage.Complete) || maxTraces >= budget.maxTraces()) {
+        if (plan.samplesBlocks() || maxTraces >= budget.maxTraces()) {
             return plan;
         }
         double traces = selected * tracesIn(plan.sources(), plan.window(), maxTraces);
@@ -186,8 +186,8 @@ public record ReadPlanner(SourceStatistics statistics, ReadBudget budget) {
     }
 
     /**
-     * Plans to read the traces with errors of a complete plan. Unlike {@link #errors}, it also
-     * reads their fragments without errors, so it gives the same failures as the complete plan.
+     * Plans to read every trace with errors in the blocks of a plan. Unlike {@link #errors}, it
+     * also reads their fragments without errors, so their outcomes are exact.
      */
     public FactPlan failures(FactPlan all) {
         ReadWindow window = all.window().ofAll(Content.TRACES_WITH_ERRORS);

@@ -21,8 +21,10 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Finds the anomalies in sums of a service's errors, one for each fault; see {@link ErrorPools}.
- * Not thread-safe.
+ * Finds faults that spread over many rare errors of a service, none of which stands out by itself.
+ * It adds up these errors into a {@linkplain ErrorPools pool}, and searches the sum for anomalies.
+ * If some errors begin or end at other times than the rest, it splits the pool into one for each
+ * fault. Not thread-safe.
  */
 final class PoolSearch {
 
@@ -30,12 +32,15 @@ final class PoolSearch {
     private static final int OUTLIER_FACTOR = 10;
 
     /**
-     * Above this {@link ErrorRates#dispersion}, errors are confined to a short time within one
-     * fault too.
+     * Above this {@link ErrorRates#dispersion}, errors come in bursts, so different start times do
+     * not show different faults.
      */
     private static final double BURSTY = 2;
 
-    /** How often a pool is halved into separate faults; more parts are one fault that changes. */
+    /**
+     * How often a pool is split in two. With more parts, it counts as one fault whose errors
+     * change.
+     */
     private static final int MAX_SPLITS = 2;
 
     private static final Comparator<Anomaly> WORST_FIRST =
@@ -58,7 +63,10 @@ final class PoolSearch {
                         .collect(Collectors.toSet());
     }
 
-    /** The errors of a pool have one service and dependency, and so one culprit. */
+    /**
+     * Returns the key of an error's pool. A pool has one service and dependency, and so one root
+     * cause.
+     */
     static SeriesKey subjectOf(SeriesKey error) {
         return subjectOf(error, Anomaly.Scope.POOL_MARK + error.service());
     }

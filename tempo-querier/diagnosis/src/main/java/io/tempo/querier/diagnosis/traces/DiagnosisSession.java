@@ -94,7 +94,7 @@ public final class DiagnosisSession {
         return maxTraces;
     }
 
-    /** Returns the least share of traces that was read because of {@link #limitTo}; else 1. */
+    /** Returns the least share that was read of the traces without errors; 1 without a sample. */
     public double sampledShare() {
         return sampledShare;
     }
@@ -102,7 +102,7 @@ public final class DiagnosisSession {
     void noteSample(double share) {
         sampledShare = Math.min(sampledShare, share);
         if (share < 1) {
-            queries.note(Caveats.estimated("Figures are estimated from a sample (maxTraces)."));
+            queries.note(Caveats.estimated("Figures are estimated from a sample of the traces."));
         }
     }
 

@@ -37,10 +37,10 @@ import java.util.stream.LongStream;
  * spans, by {@link TraceCountMerger} and {@link SpanCounts}. The {@link FactPlan} says by which
  * factor each block's counts are scaled up, and {@link #marked} says which counts are estimates.
  *
- * <p>This class reads every block of the range: all its traces, or a share of them if they are too
- * many. Its subclasses sample in other ways, and combine their counts so that a report need not
- * know how: {@link SampledBlockTraces} in a long range, and {@link LimitedTraces} if the request
- * {@linkplain DiagnosisSession#limitTo limits its traces}.
+ * <p>This class reads every block of the range. Its subclasses sample, and combine their counts so
+ * that a report need not know how: {@link SampledBlockTraces} in a long range, and {@link
+ * LimitedTraces} in a range with many traces. If even the traces with errors cannot be joined or
+ * tested, this class reads the same share of all traces.
  *
  * <p>Counts are computed lazily: the first call that needs one runs jobs, and blocks until they
  * end. The counts of traces, requests and errors may be asked for in any order. Call {@link
@@ -136,10 +136,10 @@ public sealed class FilteredTraces permits LimitedTraces, SampledBlockTraces {
             throws InterruptedException {
         FactRequest request = filter.request(limit);
         FactPlan complete = session.decide((planner, all) -> planner.facts(all, request));
-        FactPlan plan = LimitedTraces.plan(session, filter, complete, needsSuccesses);
-        FactReader reader = session.read((_, _) -> plan);
+        Optional<FactPlan> limited = LimitedTraces.plan(session, filter, complete, needsSuccesses);
+        FactReader reader = session.read((_, _) -> limited.orElse(complete));
         reader.plan().sample().ifPresent(sample -> session.keep(sample.memoryBytes()));
-        return plan.window().equals(complete.window())
+        return limited.isEmpty()
                 ? of(session, filter, reader, spec)
                 : new LimitedTraces(session, filter, reader, spec, complete);
     }
@@ -172,6 +172,7 @@ public sealed class FilteredTraces permits LimitedTraces, SampledBlockTraces {
             throws InterruptedException {
         FilteredTraces traces = of(session, filter, session.read(plan), counted);
         traces.withErrorDetails = withErrorDetails;
+        traces.errorBytes = errorBytes();
         return traces;
     }
 
@@ -399,7 +400,6 @@ public sealed class FilteredTraces permits LimitedTraces, SampledBlockTraces {
             return this;
         }
         FilteredTraces all = withPlanForErrors();
-        all.errorBytes = errorBytes();
         all.counts().errors().correctBy(counts().errors());
         return all;
     }

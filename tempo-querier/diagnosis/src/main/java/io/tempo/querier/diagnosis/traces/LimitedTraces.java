@@ -14,14 +14,16 @@ import io.tempo.querier.plan.JoinStrategy;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
- * The traces of a request that {@linkplain DiagnosisSession#limitTo limits} them. A share of all
- * traces is read, and every trace with errors in a second plan. The counts combine both, so only
- * their part without errors is estimated. Not thread-safe.
+ * The traces of a range that has more than the planner's limit, or than that {@linkplain
+ * DiagnosisSession#limitTo of the request}. A share of all traces is read, and every trace with
+ * errors in a second plan. The counts combine both, so only their part without errors is estimated.
+ * Not thread-safe.
  */
 final class LimitedTraces extends FilteredTraces {
-    /** The plan of a request without a limit. */
+    /** The plan within the planner's limit alone. */
     private final FactPlan complete;
 
     private FilteredTraces withAllErrors;
@@ -38,29 +40,36 @@ final class LimitedTraces extends FilteredTraces {
     }
 
     /**
-     * Returns the plan within the request's limit, which is {@code complete} if a sample is not
-     * needed, would save nothing, or would not be fair.
+     * Returns the plan of the sample; empty if it is not needed, would save nothing, or would not
+     * be fair.
      *
      * @param needsSuccesses false if only errors will be counted, so the sample is never read
      */
-    static FactPlan plan(
+    static Optional<FactPlan> plan(
             DiagnosisSession session,
             DiagnosisFilter filter,
             FactPlan complete,
             boolean needsSuccesses)
             throws InterruptedException {
+        // A filter is tested in every row group with an error, which the planner's limit must
+        // bound.
+        if (complete.samplesBlocks() || (!filter.isEverything() && complete.window().share() < 1)) {
+            return Optional.empty();
+        }
         long most = session.maxTraces();
         FactPlan ofAll = session.decide((planner, _) -> planner.within(most, complete, 1));
-        if (ofAll.equals(complete) || !needsSuccesses) {
-            return ofAll;
+        if (ofAll.window().share() == 1
+                || (needsSuccesses && !filter.isEverything() && joinFits(session, complete))) {
+            return Optional.empty();
         }
-        // A filter is tested in every row group with an error anyway.
-        if (!filter.isEverything() && joinFits(session, complete)) {
-            return complete;
+        if (!needsSuccesses) {
+            return Optional.of(ofAll);
         }
         double selected = filter.isEverything() ? 1 : selectedShare(session, filter, ofAll);
         FactPlan limited = session.decide((planner, _) -> planner.within(most, complete, selected));
-        return limited.equals(complete) || RandomIds.areIn(limited, session) ? limited : complete;
+        return limited.window().share() < 1 && RandomIds.areIn(limited, session)
+                ? Optional.of(limited)
+                : Optional.empty();
     }
 
     /** Returns whether all split traces of a plan can be joined within the memory. */
@@ -181,10 +190,16 @@ final class LimitedTraces extends FilteredTraces {
         return stored.isPresent() ? stored.get() : unlimited().calls();
     }
 
-    /** The response gives the sample's share in a field, so the sample needs no warning. */
+    /** A sample that the request has asked for needs no warning, since a field gives its share. */
     @Override
     List<String> coverageWarnings() throws InterruptedException {
-        return withAllErrors == null ? List.of() : withAllErrors.warnings();
+        List<String> ofErrors = withAllErrors == null ? List.of() : withAllErrors.warnings();
+        boolean isUnasked = readPlan().equals(complete) && session().sampledShare() < 1;
+        return Stream.concat(
+                        complete.coverage().warning().filter(_ -> isUnasked).stream(),
+                        ofErrors.stream())
+                .distinct()
+                .toList();
     }
 
     /** The errors of the sample are not reported. */

@@ -64,7 +64,7 @@ record SpanCounts(CountTable operations, CallCounts calls) {
                     session.holdJoin(boundarySpanBytes[0] += 2 * answer.fragments().memoryBytes());
                     session.hold(memoryBytes());
                 });
-        calls.addLinks(
+        calls.addSplitCalls(
                 new FragmentJoin(boundarySpans),
                 query.spec(),
                 source -> query.selectedTraces().weightOfSplit() * plan.weightOf(source));

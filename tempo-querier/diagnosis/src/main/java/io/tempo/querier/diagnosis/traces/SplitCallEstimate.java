@@ -11,22 +11,23 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Estimates who answers the successful calls whose two spans lie in different sources. The caller's
- * source has counted such a call as unanswered, under its address. So the number of calls is known,
- * and a sample only has to tell their callees: if it answers nine in ten of its unanswered calls to
- * an address, nine in ten of all are answered. Only calls without an address, such as messages, are
- * scaled up by the sample's share. Not thread-safe.
+ * Estimates the successful calls whose client and server spans are in different sources.
+ *
+ * <p>The client's source has already counted each such call, as unanswered and under its address.
+ * So the sample only has to tell who answered: if a service answers 90% of the sample's unanswered
+ * calls to an address, it gets 90% of all of them. Calls without an address, such as messages, are
+ * scaled up by the sample's share instead. Not thread-safe.
  */
 final class SplitCallEstimate {
     /** If an address has at most this many calls in the sample, similar ones may have none. */
     private static final int FEW_CALLS = 2;
 
     private final Map<Group, Double> inSample;
-    private final CallCounts links;
+    private final CallCounts splitCalls;
     private final double scale;
 
     /**
-     * The counts of all sources with the estimated links.
+     * The counts of all sources with the estimated split calls.
      *
      * @param isDoubtful whether the sample is too small to tell services from external servers
      */
@@ -52,22 +53,25 @@ final class SplitCallEstimate {
      * Creates an estimate from a joined sample.
      *
      * @param sample what the sources have counted in the sample, scaled up
-     * @param links the sample's {@linkplain CallCounts#addLinks links}, not scaled up
+     * @param splitCalls the sample's {@linkplain CallCounts#addSplitCalls split calls}, not scaled
+     *     up
      * @param scale how many traces each sampled one stands for
      */
-    SplitCallEstimate(CallCounts sample, CallCounts links, double scale) {
+    SplitCallEstimate(CallCounts sample, CallCounts splitCalls, double scale) {
         this.inSample = successes(sample);
-        this.links = links;
+        this.splitCalls = splitCalls;
         this.scale = scale;
     }
 
-    /** Adds the estimated links to the counts of all sources. It may change {@code stored}. */
+    /**
+     * Adds the estimated split calls to the counts of all sources. It may change {@code stored}.
+     */
     Result complete(CallCounts stored) {
-        if (links.groups().isEmpty()) {
+        if (splitCalls.groups().isEmpty()) {
             return new Result(stored, false);
         }
         Set<String> doubtful = callersWithBarelySampledAddresses(answered(successes(stored)));
-        addLinks(stored);
+        addSplitCalls(stored);
         Map<Group, Double> all = successes(stored);
         Map<CallerEnd, Double> answered = answered(all);
         Set<Group> assigned = new HashSet<>();
@@ -103,7 +107,8 @@ final class SplitCallEstimate {
      */
     private Set<String> callersWithBarelySampledAddresses(Map<CallerEnd, Double> known) {
         Map<CallerEnd, Long> sampled = new HashMap<>();
-        links.groups()
+        splitCalls
+                .groups()
                 .forEach(
                         (group, spans) -> {
                             if (isAnswered(group) && group.weight() > 0) {
@@ -120,13 +125,13 @@ final class SplitCallEstimate {
         return callers;
     }
 
-    private void addLinks(CallCounts stored) {
+    private void addSplitCalls(CallCounts stored) {
         Map<Group, Double> inAll = successes(stored);
-        Map<Group, Double> linked = successes(links);
+        Map<Group, Double> split = successes(splitCalls);
         Map<Group, Double> factors = new HashMap<>();
         // By how many calls the ratios exceed what the sample's share would give.
         Map<CallerEnd, Double> excess = new HashMap<>();
-        linked.forEach(
+        split.forEach(
                 (group, count) -> {
                     if (count < 0 && inSample.getOrDefault(group, 0.0) > 0) {
                         double factor =
@@ -138,18 +143,18 @@ final class SplitCallEstimate {
                         }
                     }
                 });
-        Map<CallerEnd, Double> answered = answered(linked);
-        linked.forEach(
+        Map<CallerEnd, Double> answered = answered(split);
+        split.forEach(
                 (group, count) -> {
                     if (count > 0 && isAnswered(group) && excess.containsKey(CallerEnd.of(group))) {
                         CallerEnd end = CallerEnd.of(group);
                         factors.put(group, scale + excess.get(end) / answered.get(end));
                     }
                 });
-        stored.add(links.times(group -> factors.getOrDefault(group.unweighted(), 0.0)), 1);
+        stored.add(splitCalls.times(group -> factors.getOrDefault(group.unweighted(), 0.0)), 1);
         // These get the scale as their weight, so their counts are rounded like those of a sample.
         stored.add(
-                links,
+                splitCalls,
                 group -> isSuccess(group) && !factors.containsKey(group.unweighted()) ? scale : 0);
     }
 

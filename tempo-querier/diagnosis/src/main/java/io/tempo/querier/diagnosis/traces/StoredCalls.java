@@ -19,9 +19,10 @@ import java.util.function.Consumer;
 
 /**
  * Counts the calls of all traces without joining all split ones. Each source first counts its own
- * calls, a block mostly from its rollup. That leaves the <em>links</em>: the corrections for calls
- * whose two spans lie in different sources. Those of traces with errors and of rare operations are
- * exact. The others are {@linkplain SplitCallEstimate estimated} from a sample. Not thread-safe.
+ * calls, a block mostly from its rollup. That leaves the <em>split calls</em>: the corrections for
+ * calls whose two spans lie in different sources. Those of traces with errors and of rare
+ * operations are exact. The others are {@linkplain SplitCallEstimate estimated} from a sample. Not
+ * thread-safe.
  */
 final class StoredCalls {
     private final DiagnosisSession session;
@@ -33,9 +34,9 @@ final class StoredCalls {
     /**
      * The results of a join.
      *
-     * @param known the links of the traces that {@code failing} joins; for a sample, also what each
-     *     source has counted
-     * @param rest the links of the other traces, which are not scaled up
+     * @param known the split calls of the traces that {@code failing} joins; for a sample, also
+     *     what each source has counted
+     * @param rest the split calls of the other traces, which are not scaled up
      */
     private record Joined(CallCounts known, CallCounts rest) {}
 
@@ -57,8 +58,8 @@ final class StoredCalls {
         CallCounts stored = countInSources();
         long kept = stored.memoryBytes();
         session.keep(kept);
-        stored.add(join(failing, Shortcut.ONLY_BOUNDARY_SPANS, KeyBloomFilter.NONE).known, 1);
-        Joined joined = join(sample, Shortcut.NONE, KeyBloomFilter.NONE);
+        stored.add(exactSplitCalls(), 1);
+        Joined joined = callsOfSample(sample);
         double scale = sample.selectedTraces().weightOfSplit();
         SplitCallEstimate.Result estimate =
                 new SplitCallEstimate(joined.known, joined.rest, scale).complete(stored);
@@ -72,7 +73,7 @@ final class StoredCalls {
 
     /**
      * A large block without a usable rollup is scanned in a second round, with a job for each row
-     * group. The planner's limit on the traces of a complete plan bounds that scan.
+     * group.
      */
     private CallCounts countInSources() throws InterruptedException {
         ReadWindow time = failing.filter().window();
@@ -116,6 +117,16 @@ final class StoredCalls {
         return new CountSpans(SelectedTraces.ofAll(time, none), spec, true, none, none, shortcut);
     }
 
+    /** Counts the split calls of the traces with errors, and of those of rare operations. */
+    private CallCounts exactSplitCalls() throws InterruptedException {
+        return join(failing, Shortcut.ONLY_BOUNDARY_SPANS, KeyBloomFilter.NONE).known;
+    }
+
+    /** Counts all calls of the sample, with the split calls that are not exact kept apart. */
+    private Joined callsOfSample(FilteredTraces sample) throws InterruptedException {
+        return join(sample, Shortcut.NONE, KeyBloomFilter.NONE);
+    }
+
     private Joined join(FilteredTraces traces, Shortcut shortcut, KeyBloomFilter withSharedIds)
             throws InterruptedException {
         CallCounts known = new CallCounts(session.countBudget());
@@ -140,8 +151,8 @@ final class StoredCalls {
                         });
         FragmentJoin join = new FragmentJoin(boundarySpans);
         KeyBloomFilter exact = failing.selectedTraces().split();
-        known.addLinks(join, spec, _ -> selected.weightOfSplit(), exact::mayHave);
-        rest.addLinks(join, spec, _ -> 1, key -> !exact.mayHave(key));
+        known.addSplitCalls(join, spec, _ -> selected.weightOfSplit(), exact::mayHave);
+        rest.addSplitCalls(join, spec, _ -> 1, key -> !exact.mayHave(key));
         session.hold(known.memoryBytes() + rest.memoryBytes());
         KeyBloomFilter incomplete = CallCounts.sharedIdTraces(known, rest);
         return withSharedIds.isEmpty() && !incomplete.isEmpty()

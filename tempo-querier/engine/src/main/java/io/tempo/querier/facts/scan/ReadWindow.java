@@ -18,10 +18,7 @@ public record ReadWindow(
     /** Which fragments of traces a job reads. */
     public enum Content {
         ALL,
-        /**
-         * A job may skip a fragment without errors, unless the query lists its trace as split. The
-         * result must not depend on that, since release 0.10 skips nothing.
-         */
+        /** A job may skip a fragment without errors, unless the query lists its trace as split. */
         TRACES_WITH_ERRORS,
         /** Only the fragments that contain errors. */
         FRAGMENTS_WITH_ERRORS

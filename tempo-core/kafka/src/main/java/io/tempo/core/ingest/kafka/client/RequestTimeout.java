@@ -8,10 +8,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Chooses a consumer's {@code request.timeout.ms}. That limits the whole transfer of a response, so
- * a value that detects dead connections in time would abort a large fetch over a slow link again
- * and again. The timeout therefore grows when a response is still arriving after half of it, and
- * returns to the configured value when the link has been fast for a while. Not thread-safe.
+ * Adapts a consumer's {@code request.timeout.ms} to the speed of its connections.
+ *
+ * <p>Kafka applies this timeout to the transfer of a whole response. A short one detects dead
+ * connections early, but on a slow link it would abort every large fetch. So the timeout triples
+ * when a response is still arriving after half of it, and is reset after ten minutes without a slow
+ * response. Not thread-safe.
  */
 final class RequestTimeout {
 
