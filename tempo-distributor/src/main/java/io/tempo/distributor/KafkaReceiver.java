@@ -364,7 +364,7 @@ final class KafkaReceiver implements AutoCloseable {
         }
 
         private TenantOffsets positionsAt(TenantCommit commit) {
-            return new TenantOffsets(tenants, environment.maxMetadataLength(), commit);
+            return new TenantOffsets(environment.maxMetadataLength(), commit);
         }
 
         private void notePosition(TopicPartition partition) {
@@ -573,7 +573,7 @@ final class KafkaReceiver implements AutoCloseable {
             }
             failedCommits.remove(partition);
             try {
-                return TenantCommit.parse(commit, tenants.configured());
+                return TenantCommit.parse(commit);
             } catch (IllegalArgumentException e) {
                 log.warn(
                         "{}: ignoring the metadata of offset {} of {}, so later records may be"

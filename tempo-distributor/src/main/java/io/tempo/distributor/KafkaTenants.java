@@ -73,11 +73,6 @@ final class KafkaTenants {
         return use != HeaderUse.NAMES_THE_TENANT;
     }
 
-    /** The tenant of records without a header. */
-    Optional<TenantId> configured() {
-        return configured;
-    }
-
     /**
      * What the headers of a record say about its tenant, whatever the configuration is: the ID if
      * they name a valid one, and "" if they name none.

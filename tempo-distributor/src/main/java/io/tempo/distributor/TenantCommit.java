@@ -7,8 +7,6 @@ import com.google.common.io.BaseEncoding;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 
-import io.tempo.core.model.TenantId;
-
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 
 import java.io.ByteArrayOutputStream;
@@ -49,9 +47,8 @@ record TenantCommit(long next, Optional<Integer> leaderEpoch, SortedMap<Integer,
      *
      * @param first those from this offset on
      * @param stored except these, in ascending order
-     * @param tenant of all of them; empty if that is not known
      */
-    record Waiting(long first, List<Long> stored, Optional<TenantId> tenant) {}
+    record Waiting(long first, List<Long> stored) {}
 
     /** The stream of the records with a {@linkplain KafkaTenants#header header}. */
     static int streamOf(String header) {
@@ -106,34 +103,14 @@ record TenantCommit(long next, Optional<Integer> leaderEpoch, SortedMap<Integer,
                 (stream, some) -> {
                     if (some.first < end) {
                         List<Long> stored = some.stored.stream().filter(o -> o < end).toList();
-                        before.put(stream, new Waiting(some.first, stored, some.tenant));
+                        before.put(stream, new Waiting(some.first, stored));
                     }
                 });
         return new TenantCommit(Math.min(next, end), intact.leaderEpoch(), before);
     }
 
-    /**
-     * The text form, which version 0.9 reads too; empty if it cannot describe the streams.
-     *
-     * @param configured the tenant of records without a header. Its two streams get one position,
-     *     so none of their records after the earlier one may be stored
-     */
-    Optional<OffsetAndMetadata> toText(Optional<TenantId> configured) {
-        SortedMap<TenantId, Long> positions = new TreeMap<>();
-        for (Waiting some : waiting.values()) {
-            if (some.tenant.isEmpty() || !some.stored.isEmpty()) {
-                return Optional.empty();
-            }
-            positions.merge(some.tenant.get(), some.first, Math::min);
-        }
-        StringBuilder text = new StringBuilder(TEXT + configured.map(TenantId::value).orElse(""));
-        text.append(" " + NEXT + "=" + next);
-        positions.forEach((tenant, first) -> text.append(" " + tenant + "=" + first));
-        return Optional.of(new OffsetAndMetadata(offset(), leaderEpoch, text.toString()));
-    }
-
-    /** The binary form. */
-    OffsetAndMetadata toBinary() {
+    /** What to commit. */
+    OffsetAndMetadata toMetadata() {
         long base = offset();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
@@ -163,19 +140,19 @@ record TenantCommit(long next, Optional<Integer> leaderEpoch, SortedMap<Integer,
     }
 
     /**
-     * Reads a commit of either form. Other metadata, such as a Collector's, is ignored.
+     * Reads a commit, also in the text form of releases up to 0.12. Other metadata, such as a
+     * Collector's, is ignored.
      *
-     * @param configured today's tenant of records without a header
      * @throws IllegalArgumentException if the metadata is of a receiver, but is malformed or does
      *     not belong to the offset
      */
-    static TenantCommit parse(OffsetAndMetadata committed, Optional<TenantId> configured) {
+    static TenantCommit parse(OffsetAndMetadata committed) {
         String metadata = committed.metadata();
         TenantCommit commit;
         if (metadata.startsWith(BINARY)) {
             commit = parseBinary(committed.offset(), metadata.substring(BINARY.length()));
         } else if (metadata.startsWith(TEXT)) {
-            commit = parseText(metadata.substring(TEXT.length()), configured);
+            commit = parseText(metadata.substring(TEXT.length()));
         } else {
             commit = at(committed.offset());
         }
@@ -211,7 +188,7 @@ record TenantCommit(long next, Optional<Integer> leaderEpoch, SortedMap<Integer,
                     offset += gap;
                     stored.add(offset);
                 }
-                waiting.put(stream, new Waiting(first, List.copyOf(stored), Optional.empty()));
+                waiting.put(stream, new Waiting(first, List.copyOf(stored)));
             }
             return new TenantCommit(next, Optional.empty(), waiting);
         } catch (IOException e) {
@@ -219,7 +196,7 @@ record TenantCommit(long next, Optional<Integer> leaderEpoch, SortedMap<Integer,
         }
     }
 
-    private static TenantCommit parseText(String text, Optional<TenantId> configured) {
+    private static TenantCommit parseText(String text) {
         String[] words = text.split("[ =]", -1);
         if (words.length < 3 || words.length % 2 == 0 || !words[1].equals(NEXT)) {
             throw new IllegalArgumentException("expected next=<offset> <tenant>=<offset> ...");
@@ -227,19 +204,18 @@ record TenantCommit(long next, Optional<Integer> leaderEpoch, SortedMap<Integer,
         SortedMap<Integer, Waiting> waiting = new TreeMap<>();
         for (int i = 3; i < words.length; i += 2) {
             long first = Long.parseLong(words[i + 1]);
-            add(waiting, words[i], first, Optional.of(new TenantId(words[i])));
+            add(waiting, words[i], first);
             if (words[i].equals(words[0])) {
-                add(waiting, "", first, configured);
+                add(waiting, "", first);
             }
         }
         return new TenantCommit(Long.parseLong(words[2]), Optional.empty(), waiting);
     }
 
-    private static void add(
-            Map<Integer, Waiting> waiting, String header, long first, Optional<TenantId> tenant) {
+    private static void add(Map<Integer, Waiting> waiting, String header, long first) {
         waiting.merge(
                 streamOf(header),
-                new Waiting(first, List.of(), tenant),
-                (a, b) -> new Waiting(Math.min(a.first, b.first), List.of(), Optional.empty()));
+                new Waiting(first, List.of()),
+                (a, b) -> a.first < b.first ? a : b);
     }
 }

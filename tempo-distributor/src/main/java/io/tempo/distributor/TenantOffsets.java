@@ -40,8 +40,6 @@ final class TenantOffsets {
 
     private static final long NONE = Long.MAX_VALUE;
 
-    private final KafkaTenants tenants;
-    private final int maxMetadataLength;
     private final int maxBytes;
 
     /** The streams that have records which are not stored. */
@@ -49,12 +47,6 @@ final class TenantOffsets {
 
     /** The streams for which the consumer has gone back, while their tenants have room. */
     private final Set<Stream> catchingUp = new HashSet<>();
-
-    /** The streams of the configured tenant: without a header, and with its name. */
-    private final List<Integer> configuredStreams;
-
-    /** No later record of these is stored. */
-    private long configuredStoredUpTo = -1;
 
     /** The first offset that has never been taken or passed over. */
     private long next;
@@ -90,10 +82,7 @@ final class TenantOffsets {
         long behind = NONE;
 
         /** Of the record that was read last. */
-        Optional<TenantId> tenant;
-
-        /** Whether all its records are known to have that tenant. */
-        boolean hasOneTenant = true;
+        Optional<TenantId> tenant = Optional.empty();
 
         /** The metadata that {@link #stored} takes, and that attempts have reserved. */
         int overtakingBytes;
@@ -103,9 +92,8 @@ final class TenantOffsets {
         /** The last offset that these attempts have reserved. */
         Optional<Long> reserved = Optional.empty();
 
-        Stream(int id, Optional<TenantId> tenant) {
+        Stream(int id) {
             this.id = id;
-            this.tenant = tenant;
         }
 
         long first() {
@@ -170,9 +158,6 @@ final class TenantOffsets {
             if (done) {
                 stream.queued.remove(offset);
                 stream.stored.add(offset);
-                if (configuredStreams.contains(stream.id)) {
-                    configuredStoredUpTo = Math.max(configuredStoredUpTo, offset);
-                }
             }
             if (--stream.attempts == 0) {
                 stream.settle();
@@ -191,9 +176,7 @@ final class TenantOffsets {
      *
      * @param maxMetadataLength of a commit, in characters
      */
-    TenantOffsets(KafkaTenants tenants, int maxMetadataLength, TenantCommit commit) {
-        this.tenants = tenants;
-        this.maxMetadataLength = maxMetadataLength;
+    TenantOffsets(int maxMetadataLength, TenantCommit commit) {
         maxBytes = TenantCommit.bytesIn(maxMetadataLength);
         next = commit.next();
         lastTold = commit.position();
@@ -201,23 +184,12 @@ final class TenantOffsets {
         commit.waiting()
                 .forEach(
                         (id, waiting) -> {
-                            Stream stream = new Stream(id, waiting.tenant());
-                            stream.hasOneTenant = waiting.tenant().isPresent();
+                            Stream stream = new Stream(id);
                             stream.behind = waiting.first();
                             stream.stored.addAll(waiting.stored());
                             streams.put(id, stream);
                             stream.settle();
                         });
-        configuredStreams =
-                tenants.configured().stream()
-                        .flatMap(tenant -> List.of("", tenant.value()).stream())
-                        .map(TenantCommit::streamOf)
-                        .toList();
-        for (int id : configuredStreams) {
-            Stream stream = streams.get(id);
-            long end = stream == null || !stream.stored.isEmpty() ? next : stream.first();
-            configuredStoredUpTo = Math.max(configuredStoredUpTo, end - 1);
-        }
     }
 
     /** The most metadata that so many streams take if records before {@code end} are read. */
@@ -249,14 +221,10 @@ final class TenantOffsets {
         if (rereading ? offset >= next : !advanceOver(offset)) {
             return Optional.empty();
         }
-        Stream stream =
-                rereading
-                        ? streams.get(id)
-                        : streams.computeIfAbsent(id, _ -> new Stream(id, tenant));
+        Stream stream = rereading ? streams.get(id) : streams.computeIfAbsent(id, Stream::new);
         if (stream == null) {
             return Optional.empty();
         }
-        stream.hasOneTenant &= stream.tenant.equals(tenant);
         stream.tenant = tenant;
         if (!(rereading ? takeAgain(stream, offset, hasRoom) : takeNew(stream, offset, hasRoom))) {
             return Optional.empty();
@@ -403,27 +371,15 @@ final class TenantOffsets {
             waiting.put(
                     stream.id,
                     new TenantCommit.Waiting(
-                            stream.first(),
-                            List.copyOf(stream.stored.tailSet(stream.first())),
-                            stream.tenant.filter(_ -> stream.hasOneTenant)));
+                            stream.first(), List.copyOf(stream.stored.tailSet(stream.first()))));
         }
         return new TenantCommit(next, position().leaderEpoch(), waiting);
     }
 
-    /** What to commit. The text form is preferred, so that a downgrade repeats no record. */
+    /** What to commit. */
     OffsetAndMetadata toCommit() {
         TenantCommit commit = stored();
         base = commit.offset();
-        if (streams.isEmpty()) {
-            return position();
-        }
-        boolean hasOnePosition =
-                configuredStreams.stream()
-                        .filter(streams::containsKey)
-                        .allMatch(id -> streams.get(id).first() > configuredStoredUpTo);
-        return commit.toText(tenants.configured())
-                .filter(_ -> hasOnePosition && !tenants.isSingle())
-                .filter(text -> text.metadata().length() <= maxMetadataLength)
-                .orElseGet(commit::toBinary);
+        return streams.isEmpty() ? position() : commit.toMetadata();
     }
 }

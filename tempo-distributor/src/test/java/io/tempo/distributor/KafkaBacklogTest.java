@@ -54,13 +54,7 @@ final class KafkaBacklogTest {
                 new Distributor(sink, _ -> limits, config, new SimpleMeterRegistry());
         Inlet inlet = new Inlet(distributor, spec, "kafka", spec.wire(), new WaitingRequests(0));
         KafkaBacklog backlog = new KafkaBacklog(inlet, Thread::startVirtualThread, () -> 0);
-        KafkaTenants tenants =
-                new KafkaTenants(
-                        spec.key(),
-                        spec.consumer(),
-                        /* multitenancy= */ true,
-                        /* requiresTokens= */ false);
-        TenantOffsets offsets = new TenantOffsets(tenants, 4096, TenantCommit.at(0));
+        TenantOffsets offsets = new TenantOffsets(4096, TenantCommit.at(0));
         for (int offset = 0; offset < HEADERS.size(); offset++) {
             TenantId tenant = new TenantId(HEADERS.get(offset));
             byte[] request =

@@ -9,7 +9,6 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 final class TenantCommitTest {
 
@@ -18,14 +17,14 @@ final class TenantCommitTest {
     void binaryFormStaysReadable() {
         OffsetAndMetadata stored = new OffsetAndMetadata(100, "streams=rAL/AAAUAQIDAQMDAA");
 
-        TenantCommit commit = TenantCommit.parse(stored, Optional.empty());
+        TenantCommit commit = TenantCommit.parse(stored);
 
         assertThat(commit.next()).isEqualTo(300);
         assertThat(commit.waiting())
                 .isEqualTo(
                         Map.of(
-                                0xff, new Waiting(110, List.of(), Optional.empty()),
-                                0x030201, new Waiting(100, List.of(102L, 105L), Optional.empty())));
-        assertThat(commit.toBinary()).isEqualTo(stored);
+                                0xff, new Waiting(110, List.of()),
+                                0x030201, new Waiting(100, List.of(102L, 105L))));
+        assertThat(commit.toMetadata()).isEqualTo(stored);
     }
 }

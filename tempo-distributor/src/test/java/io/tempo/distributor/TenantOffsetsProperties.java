@@ -69,8 +69,8 @@ class TenantOffsetsProperties {
         void restart(KafkaTenants mapping) {
             backlog.clear();
             tenants = mapping;
-            TenantCommit commit = TenantCommit.parse(committed, tenants.configured());
-            offsets = new TenantOffsets(tenants, maxLength, commit);
+            TenantCommit commit = TenantCommit.parse(committed);
+            offsets = new TenantOffsets(maxLength, commit);
             position = commit.next();
         }
 
@@ -165,7 +165,7 @@ class TenantOffsetsProperties {
 
         try {
             OffsetAndMetadata damaged = new OffsetAndMetadata(0, metadata.toString());
-            assertThat(TenantCommit.parse(damaged, Optional.empty()).offset()).isZero();
+            assertThat(TenantCommit.parse(damaged).offset()).isZero();
         } catch (IllegalArgumentException refused) {
             assertThat(refused).message().isNotBlank();
         }

@@ -30,7 +30,7 @@ final class TenantOffsetsTest {
                         TestReceivers.kafkaConfig("tenant: bank" + moreKeys),
                         /* multitenancy= */ true,
                         /* requiresTokens= */ false);
-        offsets = new TenantOffsets(tenants, metadataLength, TenantCommit.at(0));
+        offsets = new TenantOffsets(metadataLength, TenantCommit.at(0));
     }
 
     private Optional<Pending> offer(String header, long offset, boolean hasRoom) {
@@ -44,7 +44,7 @@ final class TenantOffsetsTest {
     }
 
     private TenantCommit commit() {
-        return TenantCommit.parse(offsets.toCommit(), tenants.configured());
+        return TenantCommit.parse(offsets.toCommit());
     }
 
     @Test

@@ -66,8 +66,6 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     /** Takeovers that have begun. For the thread of takeovers. */
     private final Map<UUID, LogTakeover> attempts = new HashMap<>();
 
-    private volatile boolean mixedVersions = true;
-
     /** Null before the first incarnation. */
     private volatile Incarnation current;
 
@@ -161,12 +159,8 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
                         inBucket ? settings.withWalPath(directory(id)) : settings,
                         inBucket
                                 ? new StoreMode.LogInBucket(
-                                        options.keptAfterCopy,
-                                        flushed,
-                                        () -> mixedVersions,
-                                        log.get())
-                                : new StoreMode.LocalLog(
-                                        options.keptAfterCopy, flushed, () -> mixedVersions),
+                                        options.keptAfterCopy, flushed, log.get())
+                                : new StoreMode.LocalLog(options.keptAfterCopy, flushed),
                         metrics);
         try {
             store.start(requests);
@@ -257,12 +251,6 @@ public final class PeerLiveStore implements PeerStore, SpanSink, RecentPartition
     public Optional<String> logProblem() {
         return log().flatMap(BucketLog::stallReason)
                 .map(reason -> "the log in the bucket cannot be written: " + reason);
-    }
-
-    @Override
-    public void setMixedVersions(boolean mixed) {
-        mixedVersions = mixed;
-        log().ifPresent(log -> log.setCompressed(!mixed));
     }
 
     @Override

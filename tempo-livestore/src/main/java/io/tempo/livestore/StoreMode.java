@@ -2,14 +2,12 @@ package io.tempo.livestore;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
-import io.tempo.core.recent.RecentPartitions;
 import io.tempo.livestore.bucketlog.BucketLog;
 
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;
-import java.util.function.BooleanSupplier;
 
 /** Whether other instances query a live store, and where its log is. */
 sealed interface StoreMode {
@@ -50,16 +48,11 @@ sealed interface StoreMode {
 
     /** An instance among peers. */
     sealed interface AmongPeers extends StoreMode {
-        /** Allows for clocks that differ. */
-        Duration NAMED = RecentPartitions.KEPT_AT_MOST.minusHours(1);
 
         /** A block stays at least this long after its copy, until all instances have listed it. */
         Duration keptAfterCopy();
 
         FlushedBlocks flushed();
-
-        /** Whether there are members of protocol 1. */
-        BooleanSupplier mixedVersions();
 
         @Override
         default void published(TenantId tenant, UUID block) {
@@ -74,25 +67,17 @@ sealed interface StoreMode {
 
         @Override
         default boolean releases(LocalBlock block, Instant oldest, Instant now) {
-            // Their queries do not name old blocks as stored, and would count the spans twice.
-            return (mixedVersions().getAsBoolean()
-                            && block.meta().endTime().isBefore(now.minus(NAMED)))
-                    || (block.completedAt.isBefore(oldest)
-                            && block.copiedAt.isBefore(now.minus(keptAfterCopy()))
-                            && !flushed().isRecent(block.blockId()));
+            return block.completedAt.isBefore(oldest)
+                    && block.copiedAt.isBefore(now.minus(keptAfterCopy()))
+                    && !flushed().isRecent(block.blockId());
         }
     }
 
     /** {@code peers.log: local}. */
-    record LocalLog(Duration keptAfterCopy, FlushedBlocks flushed, BooleanSupplier mixedVersions)
-            implements AmongPeers {}
+    record LocalLog(Duration keptAfterCopy, FlushedBlocks flushed) implements AmongPeers {}
 
     /** {@code peers.log: bucket}. */
-    record LogInBucket(
-            Duration keptAfterCopy,
-            FlushedBlocks flushed,
-            BooleanSupplier mixedVersions,
-            BucketLog log)
+    record LogInBucket(Duration keptAfterCopy, FlushedBlocks flushed, BucketLog log)
             implements AmongPeers {
         @Override
         public SegmentLog.Source logs(TenantId tenant, SegmentLog.Source local) {

@@ -29,8 +29,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -81,9 +79,9 @@ class PeerCallsTest {
         client = new PeerClient(GrpcChannels.of("test", config), patience, spacing);
     }
 
-    private Member member(UUID id, int protocol) {
+    private Member member(UUID id) {
         String address = "127.0.0.1:" + server.activeLocalPort();
-        return new Member(id, "member", address, PeersConfig.Log.LOCAL, "test", protocol);
+        return new Member(id, "member", address, PeersConfig.Log.LOCAL, "test");
     }
 
     private CompletableFuture<PushOutcome> push(Member member) {
@@ -94,16 +92,14 @@ class PeerCallsTest {
         return instance.query().spans().size();
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1, Member.PROTOCOL})
-    void anotherIncarnationAtTheAddressGetsNoSpans(int protocol) throws Exception {
+    @Test
+    void anotherIncarnationAtTheAddressGetsNoSpans() throws Exception {
         connect(PATIENT, Duration.ZERO);
-        Member dead = member(UUID.randomUUID(), protocol);
+        Member dead = member(UUID.randomUUID());
 
         assertThat(push(dead).join()).isInstanceOf(PushOutcome.Refused.class);
 
         assertThat(storedSpans()).isZero();
-        assertThat(calls).noneMatch(path -> path.endsWith("/Push"));
         assertThat(client.unreachable(dead).orElseThrow()).contains("another instance answers");
         assertThat(client.ping(dead).join()).isFalse();
     }
@@ -111,7 +107,7 @@ class PeerCallsTest {
     @Test
     void aClosedPortShowsThatAMemberHasEnded() throws Exception {
         connect(PATIENT, Duration.ZERO);
-        Member member = member(instance.id(), Member.PROTOCOL);
+        Member member = member(instance.id());
         server.stop().join();
 
         assertThat(client.ping(member).join()).isFalse();
@@ -120,7 +116,7 @@ class PeerCallsTest {
     @Test
     void aHangingMemberIsGivenUpAfterAPingAndNotWaitedForAgain() throws Exception {
         connect(Duration.ofMillis(200), Duration.ZERO);
-        Member member = member(instance.id(), Member.PROTOCOL);
+        Member member = member(instance.id());
         hangs = true;
 
         assertThat(push(member).join())
@@ -137,9 +133,7 @@ class PeerCallsTest {
     @Test
     void aCallThatWaitedWhileTheMemberWasPausedIsRefused() throws Exception {
         connect(PATIENT, Duration.ZERO);
-        var stub =
-                client.stub(
-                        member(instance.id(), Member.PROTOCOL), PeersGrpc.PeersBlockingStub.class);
+        var stub = client.stub(member(instance.id()), PeersGrpc.PeersBlockingStub.class);
         long clock = stub.ping(PingRequest.getDefaultInstance()).getClockMillis();
         PushPartsRequest late =
                 PushPartsRequest.newBuilder()
@@ -160,19 +154,14 @@ class PeerCallsTest {
         connect(PATIENT, Duration.ZERO);
         byte[] large = Requests.trace(1, 1, 2, Instant.EPOCH, "x".repeat(1 << 20));
 
-        assertThat(
-                        client.push(
-                                        member(instance.id(), Member.PROTOCOL),
-                                        TENANT,
-                                        ByteBuffer.wrap(large))
-                                .join())
+        assertThat(client.push(member(instance.id()), TENANT, ByteBuffer.wrap(large)).join())
                 .isInstanceOf(PushOutcome.Stored.class);
     }
 
     @Test
     void smallRequestsShareCalls() throws Exception {
         connect(PATIENT, Duration.ofMillis(200));
-        Member member = member(instance.id(), Member.PROTOCOL);
+        Member member = member(instance.id());
 
         var outcomes = IntStream.range(0, 100).mapToObj(_ -> push(member)).toList();
 

@@ -10,7 +10,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tempo.core.config.PeersConfig;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.peers.LeaseWatch;
-import io.tempo.core.peers.PushOutcome;
 import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.core.storage.lease.Lease;
@@ -26,14 +25,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.LongStream;
 
@@ -80,39 +77,13 @@ class PeerFaultsTest {
     }
 
     @Test
-    void spansThatNameNoIncarnationAreTakenOnlyDuringAnUpgrade() {
-        Instance instance = peers.start(BUCKET);
-        var batch = LiveStoreKit.batch(peers.request(TRACES));
-        assertThat(instance.peer.receive(Optional.empty(), TENANT, batch))
-                .isInstanceOf(PushOutcome.Refused.class);
-
-        addOldMember(instance);
-
-        assertThat(instance.peer.receive(Optional.empty(), TENANT, batch))
-                .isInstanceOf(PushOutcome.Stored.class);
-    }
-
-    private void addOldMember(Instance reader) {
-        peers.bucket.put(
-                "@peers/members/" + UUID.randomUUID() + ".json",
-                "{\"name\": \"old\", \"address\": \"old:9095\", \"log\": \"local\"}"
-                        .getBytes(StandardCharsets.UTF_8));
-        reader.step(reader.peer::refresh);
-    }
-
-    @Test
-    void theLogIsCompressedUnlessAnOldMemberMayHaveToReadIt() {
+    void theLogIsCompressed() {
         Instance instance = peers.start(BUCKET);
         long[] oneTrace = LongStream.generate(() -> 1).limit(30).toArray();
         byte[] request = peers.request(oneTrace);
         instance.send(request);
         assertThat(peers.bucket.list("@peers/log/").getLast().size())
                 .isLessThan(request.length / 2);
-
-        addOldMember(instance);
-        instance.send(peers.request(oneTrace));
-
-        assertThat(peers.bucket.list("@peers/log/").getLast().size()).isGreaterThan(request.length);
     }
 
     @Test

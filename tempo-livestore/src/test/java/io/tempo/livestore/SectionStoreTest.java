@@ -187,7 +187,6 @@ class SectionStoreTest {
                 IndexStore indexes = IndexStore.of(block);
                 IndexFile index = indexes.open(indexes.earlyIndex(block.meta()).orElseThrow());
                 assertThat(FactsPart.isIn(index)).isTrue();
-                assertThat(index.hasEarlierVersionOf("rollup.directories.99")).isFalse();
             }
         }
     }

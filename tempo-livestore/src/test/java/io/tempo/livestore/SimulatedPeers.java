@@ -531,8 +531,7 @@ final class SimulatedPeers implements AutoCloseable {
             }
             AtomicReference<PushOutcome> outcome = new AtomicReference<>();
             SpanBatch batch = LiveStoreKit.batch(request);
-            Runnable receive =
-                    () -> outcome.set(owner.peer.receive(Optional.of(member.id()), tenant, batch));
+            Runnable receive = () -> outcome.set(owner.peer.receive(member.id(), tenant, batch));
             if (owner == this) {
                 receive.run();
             } else if (!owner.step(receive::run)) {

@@ -134,7 +134,7 @@ public final class ClusterPage {
                         + view.unknown().stream()
                                 .map(Component::noun)
                                 .collect(Collectors.joining(", "))
-                        + ". They are down, run version 0.11, or lack"
+                        + ". They are down, or lack"
                         + " querier.frontend_worker.frontend_address with its token and TLS"
                         + " settings.");
     }

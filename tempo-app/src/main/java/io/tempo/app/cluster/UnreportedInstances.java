@@ -2,7 +2,10 @@ package io.tempo.app.cluster;
 
 import java.util.List;
 
-/** Finds the instances that do not report, such as those of version 0.11. Thread-safe. */
+/**
+ * Finds the instances that do not report, such as those that lack the query-frontend's address.
+ * Thread-safe.
+ */
 @FunctionalInterface
 public interface UnreportedInstances {
 

@@ -91,7 +91,7 @@ public final class PeerSpans implements RecentSpans {
         Optional<Member> self = peer.self();
         List<Instances.Instance> others =
                 snapshot.members().stream()
-                        .filter(member -> !member.isOld() && !self.equals(Optional.of(member)))
+                        .filter(member -> !self.equals(Optional.of(member)))
                         .map(PeerSpans::instance)
                         .toList();
         return Optional.of(

@@ -52,14 +52,11 @@ final class IncidentsCommand extends SelectionCommand {
     private static List<String> details(JsonNode incident, Terminal terminal) {
         List<String> lines = new ArrayList<>();
         lines.add(
-                "from %s, %s; %sid %s"
+                "from %s, %s; %s; id %s"
                         .formatted(
                                 time(incident.path("startUnixMs"), terminal),
                                 end(incident, terminal),
-                                // Older servers send no severity.
-                                incident.has("severity")
-                                        ? incident.path("severity").asText() + "; "
-                                        : "",
+                                incident.path("severity").asText(),
                                 incident.path("id").asText()));
         JsonNode cause = incident.path("cause");
         if (cause.isObject()) {

@@ -25,7 +25,7 @@ public interface JobSource {
 
     /**
      * As {@link #next}, for a job of the kind {@link JobKind#INDEX}. A worker asks when there is no
-     * other job; workers of earlier releases never do.
+     * other job.
      */
     default Optional<BlockJob> nextIndexJob(String worker) throws IOException {
         return Optional.empty();
@@ -35,7 +35,7 @@ public interface JobSource {
      * The live blocks that are most likely to share traces with a block, which need not be
      * published.
      *
-     * @throws IOException if the scheduler is unreachable, or of version 0.5 or earlier
+     * @throws IOException if the scheduler is unreachable
      */
     default List<BlockMeta> neighbours(BlockMeta block) throws IOException {
         return List.of();

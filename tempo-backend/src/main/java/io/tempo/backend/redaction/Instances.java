@@ -8,7 +8,6 @@ import java.util.UUID;
  * The identical instances on a store, as one of them knows them now.
  *
  * @param self empty until this instance has joined
- * @param others without those of older versions, which report as single processes do
  * @param isComplete false if there may be further instances
  */
 public record Instances(Optional<Instance> self, List<Instance> others, boolean isComplete) {

@@ -258,7 +258,6 @@ final class BlockJobCodec {
                             .setError(reason)
                             .build();
             case BlockJobResult.Oversized(List<UUID> inputs, String reason) -> {
-                // An older scheduler takes this for an ordinary failure.
                 UpdateJobStatusRequest.Builder refused =
                         update(job, JobStatus.JOB_STATUS_FAILED).setError(reason);
                 inputs.forEach(input -> refused.getCompactionBuilder().addInput(input.toString()));

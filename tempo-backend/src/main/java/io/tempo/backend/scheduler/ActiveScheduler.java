@@ -406,9 +406,6 @@ final class ActiveScheduler {
         if (job.redaction() == null) {
             stateStore.changeNowStoreLater(state -> state.committing(commit));
             redactions.replaced(job.inputs(), job.output());
-            if (assigned.containsKey(job.id()) && assigned.get(job.id()).merge.dropsDuplicates()) {
-                merges.deduplication().rewritten(block, job.worker());
-            }
             if (job.kind() == JobKind.RETENTION) {
                 LOG.info(
                         "trace_retention rewrote block {} of tenant {}: {}",

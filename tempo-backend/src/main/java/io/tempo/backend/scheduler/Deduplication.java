@@ -4,18 +4,12 @@ import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.scheduler.state.SchedulerContext;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockOrigin;
-import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.blocks.CompactedBlock;
 import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.core.storage.blocks.PossibleDuplicate;
 import io.tempo.core.storage.blocks.TenantBlocks;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
-import java.time.Duration;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -26,17 +20,11 @@ import java.util.UUID;
  * Plans the removal of the spans that Tempo 2 stored several times. A job rewrites one {@link
  * PossibleDuplicate} without the spans of its originals, and the new block is {@link
  * BlockOrigin#DEDUPLICATED}. Such blocks are always originals, so no two of them share a span, and
- * each block needs one job. Not thread-safe.
+ * each block needs one job. Thread-safe.
  */
 final class Deduplication {
-    private static final Logger LOG = LoggerFactory.getLogger(Deduplication.class);
-
-    private static final Duration PAUSE = Duration.ofMinutes(10);
 
     private final SchedulerContext context;
-
-    /** On the monotonic clock. */
-    private Instant pausedUntil = Instant.MIN;
 
     Deduplication(SchedulerContext context) {
         this.context = context;
@@ -58,8 +46,7 @@ final class Deduplication {
     Optional<BlockJob.Operation> operation(TenantId tenant, BlockMeta block, Set<UUID> busy) {
         KnownBlocks known = context.blocks().known(tenant);
         TenantBlocks blocks = known.blocks();
-        if (context.clocks().monotonic().isBefore(pausedUntil)
-                || !known.missing().isEmpty()
+        if (!known.missing().isEmpty()
                 || isNearJob(block, blocks, busy)
                 || isNearRestorable(block, blocks)) {
             return Optional.empty();
@@ -90,19 +77,5 @@ final class Deduplication {
                 .filter(other -> BlockOrigin.of(other) == BlockOrigin.DEDUPLICATED)
                 .filter(other -> !blocks.isReplaced(other.blockId()))
                 .anyMatch(other -> PossibleDuplicate.mayShareSpans(block, other));
-    }
-
-    /**
-     * Takes the new block of a job; null if no span is left. That of a worker up to 0.9 needs
-     * another job, which the same worker would get at once.
-     */
-    void rewritten(BlockMeta output, String worker) {
-        if (output != null && BlockOrigin.of(output) != BlockOrigin.DEDUPLICATED) {
-            pausedUntil = context.clocks().monotonic().plus(PAUSE);
-            LOG.info(
-                    "the removal of Tempo 2's duplicates pauses for {}: worker {} needs an upgrade",
-                    GoDuration.format(PAUSE),
-                    worker);
-        }
     }
 }

@@ -94,7 +94,6 @@ public final class BucketLog {
     /** Whether an attempt may yet create an object that was deleted. */
     private volatile boolean mayHaveStrays;
 
-    private volatile boolean compressed;
     private volatile boolean fenced;
 
     /** Objects below this number are deleted. */
@@ -144,11 +143,6 @@ public final class BucketLog {
                             + problem
                             + ". Upgrade the store or use peers.log: local");
         }
-    }
-
-    /** Sets whether further objects are compressed; at first they are not. */
-    public void setCompressed(boolean compressed) {
-        this.compressed = compressed;
     }
 
     /** Adds a record, and keeps the log from here on until its segment is {@link #release}d. */
@@ -366,7 +360,7 @@ public final class BucketLog {
             if (closed.isEmpty()) {
                 closeObject();
             }
-            write = new LogWrite(incarnation, written, closed.getFirst(), compressed, attemptNanos);
+            write = new LogWrite(incarnation, written, closed.getFirst(), attemptNanos);
         }
         LogWrite started = write;
         started.running++;

@@ -60,10 +60,7 @@ record LogObject(long floor, List<LogRecord> records) {
         return out.putInt(checksum(out.array(), bytes)).array();
     }
 
-    /**
-     * As {@link #encode}, with the records wrapped in a compressed one. A version that does not
-     * know its type refuses the takeover; it would take another magic number for damage.
-     */
+    /** As {@link #encode}, with the records wrapped in a compressed one. */
     byte[] compress() {
         byte[] plain = encode();
         int length = plain.length - HEADER_BYTES - Integer.BYTES;

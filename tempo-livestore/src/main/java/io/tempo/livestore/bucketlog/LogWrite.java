@@ -22,20 +22,18 @@ final class LogWrite {
 
     private final String key;
     private final LogObject object;
-    private final boolean compressed;
     private byte[] content;
 
-    LogWrite(UUID incarnation, long number, LogObject object, boolean compressed, long beganNanos) {
+    LogWrite(UUID incarnation, long number, LogObject object, long beganNanos) {
         this.number = number;
         this.key = LogObject.key(incarnation, number);
         this.object = object;
-        this.compressed = compressed;
         this.beganNanos = beganNanos;
     }
 
     synchronized byte[] content() {
         if (content == null) {
-            content = compressed ? object.compress() : object.encode();
+            content = object.compress();
         }
         return content;
     }

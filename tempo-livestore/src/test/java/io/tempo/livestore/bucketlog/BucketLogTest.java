@@ -84,7 +84,6 @@ class BucketLogTest {
     @Test
     void aCompressedObjectIsSmallerAndIsReadBackTwice() throws IOException {
         BucketLog log = log(Duration.ZERO);
-        log.setCompressed(true);
         List<LogRecord> records = new ArrayList<>(Collections.nCopies(100, record(1000)));
         random.ints(20, 0, 100).mapToObj(this::record).forEach(records::add);
         records.forEach(log::append);

@@ -191,19 +191,21 @@ class KafkaReceiverRestartTest {
     }
 
     @Test
-    void fewWaitingTenantsAreCommittedInTheTextFormatForADowngrade() throws Exception {
+    void waitingTenantsStayCommittedAcrossARestart() throws Exception {
         kit.sink.throttled = Set.of(BANK, new TenantId("default"));
         for (TenantId tenant : new TenantId[] {SHOP, BANK, null, SHOP}) {
             kit.send(TOPIC, 0, tenant);
         }
-        String metadata = "tenants=names_the_tenant/default next=4 bank=1 default=2";
         for (int start = 0; start < 2; start++) {
             SteppedKafkaReceiver receiver = kit.start(KEYS + ", tenant: default");
             kit.run(A_MOMENT, receiver);
             receiver.stop();
 
-            assertThat(kit.committed(TOPIC, 0))
-                    .isEqualTo(new OffsetAndMetadata(1, Optional.of(0), metadata));
+            TenantCommit commit = TenantCommit.parse(kit.committed(TOPIC, 0));
+            assertThat(commit.next()).isEqualTo(4);
+            assertThat(commit.waiting().values())
+                    .extracting(TenantCommit.Waiting::first)
+                    .containsExactlyInAnyOrder(1L, 2L);
         }
     }
 

@@ -192,12 +192,8 @@ public final class RetentionHolds {
                 policies.put(tenant.id().value(), policy);
             }
             if (clockIsSteady && !before.isUpgraded() && before.lastPass() != null) {
-                if (!before.checkedRules() || !before.checkedVersions()) {
-                    holdForSkippedTraces(tenant, plan, now).ifPresent(holds::add);
-                }
-                if (!before.checkedQueries()) {
-                    holdForChangedQueries(tenant).ifPresent(holds::add);
-                }
+                holdForSkippedTraces(tenant, plan, now).ifPresent(holds::add);
+                holdForChangedQueries(tenant).ifPresent(holds::add);
             }
             Optional<String> change = change(tenant).or(() -> ofAny);
             boolean changed = change.isPresent();
@@ -257,11 +253,10 @@ public final class RetentionHolds {
             return Optional.empty();
         }
         int blocks = 0;
-        boolean checkedRules = state().checkedRules();
         for (BlockMeta block : tenant.live()) {
             ExpiredTraces expired = policy.of(block, state().since()).expired(now);
             boolean isVParquet3 = block.version() == BlockVersion.VPARQUET3;
-            if ((isVParquet3 || (!checkedRules && block.compactionLevel() > 0))
+            if ((isVParquet3 || block.compactionLevel() > 0)
                     && expired != null
                     && !expired.areCoveredBy(block.retentionApplied())) {
                 blocks++;
@@ -272,11 +267,8 @@ public final class RetentionHolds {
         }
         Duration delay = context.settings().bulkDeleteDelay();
         String detail =
-                checkedRules
-                        ? "version 0.10 did not apply trace_retention to vParquet3, and left"
-                                + " expired traces"
-                        : "version 0.9 or earlier may have skipped traces that trace_retention"
-                                + " expires";
+                "version 0.9 (0.10 in vParquet3) may have skipped traces that trace_retention"
+                        + " expires";
         LOG.warn(
                 "{} in {} blocks of tenant {}. The current rules are applied to these blocks after"
                         + " {} of running time (backend_worker.compaction.bulk_delete_delay)",

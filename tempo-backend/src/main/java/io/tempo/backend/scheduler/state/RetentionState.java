@@ -19,23 +19,18 @@ import java.util.UUID;
  * @param policies {@linkplain RetentionHolds#describe descriptions} of the policies of that pass,
  *     by tenant; {@link #OTHER_TENANTS} stands for tenants without an entry
  * @param holds oldest first
- * @param checkedRules whether that pass has compared the rules of {@code trace_retention} with
- *     those that blocks were rewritten under. Versions up to 0.9 did not, and drop this field
- * @param checkedVersions likewise for vParquet3 blocks, which versions up to 0.10 skipped
- * @param checkedQueries likewise for rules whose queries found other traces up to 0.11
+ * @param isUpgraded whether a pass has looked for the traces that releases up to 0.11 skipped or
+ *     kept
  */
 public record RetentionState(
         Instant since,
         Instant lastPass,
         Map<String, String> policies,
         List<Hold> holds,
-        boolean checkedRules,
-        boolean checkedVersions,
-        boolean checkedQueries) {
+        boolean isUpgraded) {
 
     public static final String OTHER_TENANTS = "";
-    static final RetentionState NONE =
-            new RetentionState(null, null, Map.of(), List.of(), false, false, false);
+    static final RetentionState NONE = new RetentionState(null, null, Map.of(), List.of(), false);
 
     /** The change that made many blocks expire at once. */
     public enum Cause {
@@ -81,27 +76,20 @@ public record RetentionState(
         return holds.stream().filter(hold -> hold.tenant().equals(tenant)).toList();
     }
 
-    /** Whether a pass has looked for all the traces that earlier versions skipped or kept. */
-    public boolean isUpgraded() {
-        return checkedRules && checkedVersions && checkedQueries;
-    }
-
     /** Whether a hold is still in force; false for null. */
     public boolean isHeld(UUID hold) {
         return holds.stream().anyMatch(candidate -> candidate.id().equals(hold));
     }
 
     public RetentionState withSince(Instant time) {
-        return new RetentionState(
-                time, lastPass, policies, holds, checkedRules, checkedVersions, checkedQueries);
+        return new RetentionState(time, lastPass, policies, holds, isUpgraded);
     }
 
     public RetentionState withPass(Instant time, Map<String, String> newPolicies) {
-        return new RetentionState(since, time, newPolicies, holds, true, true, true);
+        return new RetentionState(since, time, newPolicies, holds, true);
     }
 
     public RetentionState withHolds(List<Hold> newHolds) {
-        return new RetentionState(
-                since, lastPass, policies, newHolds, checkedRules, checkedVersions, checkedQueries);
+        return new RetentionState(since, lastPass, policies, newHolds, isUpgraded);
     }
 }

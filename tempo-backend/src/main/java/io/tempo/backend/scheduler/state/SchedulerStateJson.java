@@ -66,9 +66,9 @@ public final class SchedulerStateJson {
         if (retention.lastPass() != null) {
             node.put("lastPass", retention.lastPass().toString());
         }
-        node.put("checkedRules", retention.checkedRules());
-        node.put("checkedVersions", retention.checkedVersions());
-        node.put("checkedQueries", retention.checkedQueries());
+        for (String check : List.of("checkedRules", "checkedVersions", "checkedQueries")) {
+            node.put(check, retention.isUpgraded());
+        }
         ObjectNode policies = node.putObject("policies");
         new TreeMap<>(retention.policies()).forEach(policies::put);
         ArrayNode holds = node.putArray("holds");
@@ -94,8 +94,6 @@ public final class SchedulerStateJson {
                 optionalTime(node, "lastPass"),
                 policies,
                 list(node.path("holds"), SchedulerStateJson::hold),
-                node.path("checkedRules").asBoolean(),
-                node.path("checkedVersions").asBoolean(),
                 node.path("checkedQueries").asBoolean());
     }
 

@@ -63,12 +63,7 @@ final class IndexParts {
 
     /** Whether the index of a block has the current versions of its parts. */
     static boolean areCurrentIn(IndexFile index) throws IOException {
-        return FactsPart.isIn(index) && !areOutdatedIn(index);
-    }
-
-    /** Whether a file of either kind has earlier rules, or an earlier version of its rollups. */
-    static boolean areOutdatedIn(IndexFile file) {
-        return file.isOutdated() || RollupPart.isOutdatedIn(file);
+        return FactsPart.isIn(index) && !index.isOutdated();
     }
 
     /** Writes the index of a block; returns its size. Reads one row group at a time. */
@@ -117,13 +112,6 @@ final class IndexParts {
                 List.of(
                         new Member(
                                 meta.blockId(), meta.size(), meta.totalObjects(), 0, rowGroups)));
-    }
-
-    /** Whether a day file has large blocks but no sums, as a worker of 0.8 writes it. */
-    static boolean lacksSums(IndexFile dayFile) {
-        return !RollupPart.isSummedIn(dayFile)
-                && dayFile.members().stream()
-                        .anyMatch(m -> m.dataBytes() >= IndexStore.LARGE_BYTES);
     }
 
     /**

@@ -349,7 +349,7 @@ public final class IndexStore {
             if (file.members().size() != 1 || file.memberOf(meta) < 0) {
                 throw new DamagedIndexException(key, "it does not match its block");
             }
-            if (IndexParts.areOutdatedIn(file)) {
+            if (file.isOutdated()) {
                 objects.purge(key);
                 cache.forget(Set.of(key));
             } else {
@@ -446,14 +446,10 @@ public final class IndexStore {
      */
     public boolean hasEarlierVersion(IndexEntry file) {
         try {
-            return isOutdated(file, open(file));
+            return open(file).isOutdated();
         } catch (IOException e) {
             return e instanceof IndexVersionException version && version.isEarlier();
         }
-    }
-
-    private static boolean isOutdated(IndexEntry entry, IndexFile file) {
-        return IndexParts.areOutdatedIn(file) || (entry.isDayFile() && IndexParts.lacksSums(file));
     }
 
     private IndexEntry checked(IndexEntry index) {
@@ -481,10 +477,10 @@ public final class IndexStore {
             IndexFile file = open(unread);
             List<UUID> members = file.members().stream().map(Member::block).toList();
             found.add(
-                    isOutdated(unread, file)
+                    file.isOutdated()
                             ? unread
                             : new IndexEntry(object.key(), object.size(), members));
-            if (RollupPart.isSummedIn(file) && !isOutdated(unread, file)) {
+            if (RollupPart.isSummedIn(file) && !file.isOutdated()) {
                 grouped.addAll(members);
             }
         } catch (NoSuchObjectException e) {

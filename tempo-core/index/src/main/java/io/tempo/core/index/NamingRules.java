@@ -18,8 +18,8 @@ final class NamingRules {
     /** Each file that follows the current rules has this part, with one empty page. */
     private static final String MARKER = "naming-rules.3";
 
-    /** Earlier releases would rebuild a file without their marker again and again. */
-    private static final List<String> EARLIER_MARKERS = List.of("naming-rules.1", "naming-rules.2");
+    /** Release 0.12 would rebuild a file without its marker again and again. */
+    private static final String PREVIOUS_MARKER = "naming-rules.2";
 
     /** Name prefixes of the parts with facts, rollups and flat tables. */
     private static final List<String> COMPUTED =
@@ -36,9 +36,7 @@ final class NamingRules {
 
     /** Marks a file as one that follows the current rules. */
     static void mark(IndexWriter writer) throws IOException {
-        for (String earlier : EARLIER_MARKERS) {
-            writer.pageBeyondLimit(earlier, new byte[0]);
-        }
+        writer.pageBeyondLimit(PREVIOUS_MARKER, new byte[0]);
         writer.pageBeyondLimit(MARKER, new byte[0]);
     }
 

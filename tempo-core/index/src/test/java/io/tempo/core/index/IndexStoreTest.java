@@ -165,7 +165,6 @@ final class IndexStoreTest {
         assertThat(day(meta).blocks().isEmpty()).isEqualTo(!isCurrent);
         for (IndexEntry rebuilt : List.of(index(meta), day(meta))) {
             assertThat(indexes.hasEarlierVersion(rebuilt)).isFalse();
-            assertThat(indexes.open(rebuilt).pageCount("naming-rules.1")).isOne();
             assertThat(indexes.open(rebuilt).pageCount("naming-rules.2")).isOne();
         }
     }
@@ -192,23 +191,6 @@ final class IndexStoreTest {
         String key = IndexStore.blockKey(TENANT.value(), meta.blockId());
         objects.put(key, bytes.toByteArray());
         return new IndexEntry(key, size, List.of(meta.blockId()));
-    }
-
-    @Test
-    void aDayFileOfLargeBlocksWithoutSumsIsMadeAgain() throws IOException {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        UUID large = new UUID(3, 1);
-        IndexWriter writer = new IndexWriter(bytes, () -> false);
-        NamingRules.mark(writer);
-        long size =
-                writer.finish(
-                        List.of(new IndexFile.Member(large, IndexStore.LARGE_BYTES, 1, 0, 1)));
-        String key = IndexStore.folder(TENANT.value()) + "2026-01-02-" + large + ".idx";
-        objects.put(key, bytes.toByteArray());
-
-        assertThat(indexes.hasEarlierVersion(new IndexEntry(key, size, List.of(large)))).isTrue();
-        assertThat(indexes.survey(TENANT).dayFiles())
-                .containsExactly(new IndexEntry(key, size, List.of()));
     }
 
     @Test
@@ -428,26 +410,6 @@ final class IndexStoreTest {
 
         assertThatThrownBy(() -> upgraded.open(files.getFirst()))
                 .hasMessageContaining("has version 1");
-        IndexCatalog found = upgraded.survey(TENANT);
-        assertThat(found.hasBlockIndex(large.blockId())).isFalse();
-        assertThat(found.dayFiles().getFirst().blocks()).isEmpty();
-
-        upgraded.writeDayFile(TENANT, DAY, List.of(small), MEMORY, () -> false);
-        assertThat(upgraded.survey(TENANT).hasBlockIndex(small.blockId())).isFalse();
-    }
-
-    @Test
-    void rollupsWithTheNamesOfAnEarlierReleaseAreMadeAgain() throws IOException {
-        BlockMeta small = block(1, 10);
-        BlockMeta large = block(2, 1000, 2000);
-        List<IndexEntry> files = List.of(index(small), index(large), day(small, large));
-        for (IndexEntry file : files) {
-            assertThat(indexes.hasEarlierVersion(file)).isFalse();
-            objects.put(file.key(), withFirstRollups(objects.get(file.key())));
-        }
-        IndexStore upgraded = new IndexStore(blocks, 1 << 20);
-
-        assertThat(files).allMatch(upgraded::hasEarlierVersion);
         IndexCatalog found = upgraded.survey(TENANT);
         assertThat(found.hasBlockIndex(large.blockId())).isFalse();
         assertThat(found.dayFiles().getFirst().blocks()).isEmpty();

@@ -33,7 +33,6 @@ public final class LeaseWatch {
     private SharedState.Holder seen;
     private long changedNanos;
     private boolean renewed;
-    private String oldMember = "";
 
     /**
      * A watch of a lease.
@@ -54,18 +53,11 @@ public final class LeaseWatch {
         }
     }
 
-    /**
-     * The running non-member that held the lease at the last read.
-     *
-     * @param hasOldMembers whether there are members that do not use {@link #MEMBER_SUFFIX}
-     */
-    synchronized Optional<String> nonMember(boolean hasOldMembers, PeerTimes times) {
+    /** The running non-member that held the lease at the last read. */
+    synchronized Optional<String> nonMember(PeerTimes times) {
         SharedState.Holder now = holder;
         if (now == null || now.name().endsWith(MEMBER_SUFFIX)) {
             return Optional.empty();
-        }
-        if (hasOldMembers) {
-            oldMember = now.name();
         }
         if (!now.equals(seen)) {
             renewed = seen != null && seen.name().equals(now.name());
@@ -74,6 +66,6 @@ public final class LeaseWatch {
         }
         boolean silent = now.renewals().isPresent() && times.hasPassed(SILENCE, changedNanos);
         boolean runs = !silent && (renewed || !seemsEnded.test(now.name()));
-        return Optional.of(now.name()).filter(name -> runs && !name.equals(oldMember));
+        return Optional.of(now.name()).filter(_ -> runs);
     }
 }

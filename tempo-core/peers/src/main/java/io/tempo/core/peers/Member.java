@@ -11,25 +11,12 @@ import java.util.UUID;
  * @param name stays the same as long as the instance keeps its disk
  * @param address host:port of its gRPC listener
  * @param version of its build
- * @param protocol the version of the calls and objects that it understands; see {@link #PROTOCOL}
  */
-public record Member(
-        UUID id, String name, String address, PeersConfig.Log log, String version, int protocol) {
-
-    /**
-     * The protocol of this build. Members of protocol 1 take spans whichever incarnation they are
-     * meant for, cannot read a compressed log, and run no jobs on stored blocks for others.
-     */
-    public static final int PROTOCOL = 2;
-
-    /** Whether it speaks only protocol 1. */
-    public boolean isOld() {
-        return protocol < 2;
-    }
+public record Member(UUID id, String name, String address, PeersConfig.Log log, String version) {
 
     /** The next incarnation of the same process. */
     Member withId(UUID next) {
-        return new Member(next, name, address, log, version, protocol);
+        return new Member(next, name, address, log, version);
     }
 
     /**

@@ -26,6 +26,10 @@ import java.util.regex.Pattern;
  * unknown fields are ignored. Thread-safe.
  */
 record MemberObjects(ObjectStore store) {
+
+    /** Release 0.12 takes a member without this number for one of release 0.3. */
+    private static final int PROTOCOL = 2;
+
     private static final Logger LOG = LoggerFactory.getLogger(MemberObjects.class);
     private static final String PREFIX = Peer.FOLDER + "members/";
     private static final Pattern KEY =
@@ -68,8 +72,7 @@ record MemberObjects(ObjectStore store) {
                         json.path("log").asText().equals("local")
                                 ? PeersConfig.Log.LOCAL
                                 : PeersConfig.Log.BUCKET,
-                        json.path("version").asText(""),
-                        json.path("protocol").asInt(1));
+                        json.path("version").asText(""));
         return Optional.of(new Heartbeat(member, json.path("heartbeat").asLong()));
     }
 
@@ -90,7 +93,7 @@ record MemberObjects(ObjectStore store) {
                         .put("address", member.address())
                         .put("log", member.log().name().toLowerCase(Locale.ROOT))
                         .put("version", member.version())
-                        .put("protocol", member.protocol())
+                        .put("protocol", PROTOCOL)
                         .put("heartbeat", heartbeat.count());
         store.put(key(member.id()), Json.MAPPER.writeValueAsBytes(json));
     }

@@ -95,11 +95,6 @@ final class Membership {
         return seen == null ? 0 : seen.heartbeat.count();
     }
 
-    /** Whether a member of protocol 1 is known. */
-    synchronized boolean hasOldMembers() {
-        return members.values().stream().anyMatch(seen -> seen.heartbeat.member().isOld());
-    }
-
     /** Reads all members' objects. After a failure the snapshot is unchanged, and ages. */
     void refresh() throws IOException {
         synchronized (refreshing) {
@@ -148,7 +143,7 @@ final class Membership {
     }
 
     private void applyLease() {
-        Optional<String> now = backend.lease().nonMember(hasOldMembers(), times);
+        Optional<String> now = backend.lease().nonMember(times);
         if (now.isPresent() && !now.equals(nonMember)) {
             LOG.warn("query results are partial: {}", describeNonMember(now.get()));
         } else if (now.isEmpty() && nonMember.isPresent()) {

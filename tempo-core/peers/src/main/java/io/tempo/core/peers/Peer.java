@@ -160,7 +160,7 @@ public final class Peer {
             String name, String address, PeersConfig.Log log, String version, SpanSink sink)
             throws IOException {
         this.sink = sink;
-        become(new Member(ids.get(), name, address, log, version, Member.PROTOCOL));
+        become(new Member(ids.get(), name, address, log, version));
     }
 
     private void become(Member next) throws IOException {
@@ -175,14 +175,10 @@ public final class Peer {
     /**
      * Stores spans that another member has sent.
      *
-     * @param incarnation that they are meant for; empty if the sender speaks protocol 1
+     * @param incarnation that they are meant for
      */
-    public PushOutcome receive(Optional<UUID> incarnation, TenantId tenant, SpanBatch batch) {
-        boolean meant =
-                incarnation.isPresent()
-                        ? incarnation.equals(self().map(Member::id))
-                        : membership.hasOldMembers();
-        return meant
+    public PushOutcome receive(UUID incarnation, TenantId tenant, SpanBatch batch) {
+        return self().filter(self -> self.id().equals(incarnation)).isPresent()
                 ? accept(tenant, batch)
                 : PushOutcome.of(
                         new IngestBackpressureException(
@@ -260,17 +256,12 @@ public final class Peer {
         if (heartbeats == 0 || overdue || times.hasPassed(times.renewal(), lastHeartbeatNanos)) {
             renew();
         }
-        readMembers();
+        membership.refresh();
         if (!announced) {
             announce();
         } else if (overdue) {
             inform(others());
         }
-    }
-
-    private void readMembers() throws IOException {
-        membership.refresh();
-        store.setMixedVersions(membership.hasOldMembers());
     }
 
     private void reincarnate() throws IOException {
@@ -345,7 +336,7 @@ public final class Peer {
 
     /** Reads the member list now, because another member has joined or left. */
     public void refresh() throws IOException {
-        readMembers();
+        membership.refresh();
         membership.dropLeft();
     }
 
@@ -389,7 +380,7 @@ public final class Peer {
 
     private void remove(Member member) throws IOException {
         // A member that has just left refuses connections, too.
-        readMembers();
+        membership.refresh();
         if (leaving || !membership.isListed(member)) {
             membership.dropLeft();
             return;

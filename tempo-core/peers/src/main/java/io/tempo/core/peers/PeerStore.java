@@ -24,9 +24,6 @@ public interface PeerStore {
     /** Asks the object store whether this incarnation was taken over; see {@link #isFenced}. */
     void checkFence() throws IOException;
 
-    /** Tells whether there are members of {@linkplain Member#isOld protocol 1}; at first, yes. */
-    void setMixedVersions(boolean mixed);
-
     /** Why the log in the bucket cannot be written now; empty if it can, or if there is none. */
     Optional<String> logProblem();
 

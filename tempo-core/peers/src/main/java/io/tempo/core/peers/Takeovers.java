@@ -101,7 +101,7 @@ final class Takeovers {
         long before =
                 snapshot.active().stream()
                         .takeWhile(member -> !member.equals(self))
-                        .filter(member -> !member.isOld() && probes.isRunning(member))
+                        .filter(probes::isRunning)
                         .count();
         return times.outdated().multipliedBy(before);
     }

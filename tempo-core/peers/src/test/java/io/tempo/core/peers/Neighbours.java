@@ -72,14 +72,7 @@ final class Neighbours implements PeerCalls {
 
     /** A new incarnation of an instance, with its first heartbeat. */
     Member start(String name) throws IOException {
-        Member member =
-                new Member(
-                        nextId(),
-                        name,
-                        name + ":9095",
-                        PeersConfig.Log.LOCAL,
-                        "test",
-                        Member.PROTOCOL);
+        Member member = new Member(nextId(), name, name + ":9095", PeersConfig.Log.LOCAL, "test");
         beat(member, 1);
         return member;
     }

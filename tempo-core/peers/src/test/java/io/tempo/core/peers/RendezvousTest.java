@@ -25,8 +25,7 @@ class RendezvousTest {
                                             "tempo-" + i,
                                             "",
                                             PeersConfig.Log.values()[0],
-                                            "",
-                                            Member.PROTOCOL))
+                                            ""))
                     .mapToLong(Rendezvous::key)
                     .toArray();
 

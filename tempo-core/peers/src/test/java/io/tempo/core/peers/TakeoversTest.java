@@ -45,7 +45,7 @@ final class TakeoversTest {
     }
 
     private Member member(String name, String address, Log log) {
-        return new Member(neighbours.nextId(), name, address, log, "test", Member.PROTOCOL);
+        return new Member(neighbours.nextId(), name, address, log, "test");
     }
 
     private Member running(String name, Log log) {
@@ -125,12 +125,11 @@ final class TakeoversTest {
     }
 
     @Test
-    void membersThatAreSilentOrOfAnOldProtocolHaveNoTurn() {
-        Member old = new Member(neighbours.nextId(), "old", "old:9095", Log.BUCKET, "test", 1);
+    void membersThatAreSilentHaveNoTurn() {
         Member silent = silent(running("silent", Log.BUCKET));
         Member other = ended(running("other", Log.BUCKET));
 
-        assertThat(removed(active(old), active(silent), active(other))).containsExactly(other);
+        assertThat(removed(active(silent), active(other))).containsExactly(other);
     }
 
     @ParameterizedTest

@@ -222,9 +222,6 @@ class TraceRouterTest {
         public void checkFence() {}
 
         @Override
-        public void setMixedVersions(boolean mixed) {}
-
-        @Override
         public Optional<String> logProblem() {
             return Optional.empty();
         }

@@ -17,7 +17,7 @@ public interface RecentPartitions {
 
     /**
      * Nothing is there that was written longer ago, or whose block ends longer ago: queries need
-     * not name blocks that are older. Instances among peers keep to this only for older versions.
+     * not name blocks that are older. Replicas may keep older ones.
      */
     Duration KEPT_AT_MOST = Duration.ofHours(24);
 

@@ -8,8 +8,7 @@ import java.util.Optional;
 
 /**
  * The query hint {@code details}, which adds the exact duration and {@link TraceDetails} to each
- * trace of a search. It is a hint so that it reaches every querier with the query's text, and
- * earlier releases ignore it.
+ * trace of a search. It is a hint so that it reaches every querier with the query's text.
  */
 public enum DetailsHint {
     /**

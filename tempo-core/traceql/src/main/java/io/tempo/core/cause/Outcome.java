@@ -31,14 +31,8 @@ public enum Outcome {
         return this == NO_ERRORS ? "" : name().toLowerCase(Locale.ROOT);
     }
 
-    /**
-     * Parses the text that {@link #word} returns. Queriers of earlier releases send no such text,
-     * so the outcome is then inferred from whether they sent a cause of failure or other errors.
-     */
-    static Outcome of(String word, boolean hasCause, boolean hasOtherErrors) {
-        if (word.isEmpty()) {
-            return hasCause ? FAILED : hasOtherErrors ? HANDLED : NO_ERRORS;
-        }
+    /** Parses the text that {@link #word} returns. */
+    static Outcome of(String word) {
         return Arrays.stream(values())
                 .filter(one -> one.word().equals(word))
                 .findFirst()

@@ -61,7 +61,7 @@ public record TraceDetails(
     /** Reads the outcome, the errors and the calls from a trace in a querier's search response. */
     public static TraceDetails fromProto(TraceSearchMetadata trace) {
         return new TraceDetails(
-                Outcome.of(trace.getOutcome(), trace.hasCause(), trace.getOtherErrorCount() > 0),
+                Outcome.of(trace.getOutcome()),
                 trace.getRequest(),
                 trace.hasCause() ? Optional.of(trace.getCause()) : Optional.empty(),
                 trace.getOtherErrorsList(),

@@ -35,10 +35,7 @@ public record CountSpans(
         KeyBloomFilter withSharedIds,
         Shortcut shortcut)
         implements FactQuery {
-    /**
-     * The work that a job may save. The query-frontend must not rely on it, since release 0.11
-     * takes no shortcut. The order is that of the message.
-     */
+    /** The work that a job may save. The order is that of the message. */
     public enum Shortcut {
         NONE,
         /**

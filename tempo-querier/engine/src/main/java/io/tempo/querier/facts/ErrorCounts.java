@@ -550,7 +550,7 @@ public final class ErrorCounts {
                 .forEach(one -> counts.withoutCallees.put(keyOf(one.getKey()), one.getWeight()));
         message.getWithSeveralMessagesList().forEach(key -> counts.repeated.add(keyOf(key)));
         counts.traces = message.getTraces();
-        counts.folded = FoldedErrors.of(message.getIsCut(), message.getFolded());
+        counts.folded = FoldedErrors.of(message.getFolded());
         counts.tallyBytes =
                 counts.tallies.values().stream().mapToLong(ErrorTally::memoryBytes).sum();
         return counts;

@@ -29,13 +29,9 @@ final class FoldedErrors {
         this.bits = bits;
     }
 
-    /** Returns the filter of a message. Older versions send none, so any error may be folded. */
-    static FoldedErrors of(boolean isCut, ByteString filter) {
-        BitSet bits = BitSet.valueOf(filter.asReadOnlyByteBuffer());
-        if (isCut && bits.isEmpty()) {
-            bits.set(0, BITS);
-        }
-        return new FoldedErrors(bits);
+    /** Returns the filter of a message. */
+    static FoldedErrors of(ByteString filter) {
+        return new FoldedErrors(BitSet.valueOf(filter.asReadOnlyByteBuffer()));
     }
 
     void add(ErrorKey error) {

@@ -91,10 +91,7 @@ public final class StoredSections {
 
     private Optional<StoredBlocks> namesAfter(
             Scope.Partitions asked, int attempts, JobResult result) {
-        if (result.sections().isEmpty()) {
-            return Optional.of(all.get()); // a querier or live-store of version 0.4 or before
-        }
-        List<UUID> read = result.sections().get();
+        List<UUID> read = result.sections().orElseThrow();
         Set<UUID> names = new HashSet<>(read);
         names.removeIf(stored.negate());
         if (asked.stored().naming() == Naming.NOT_YET ? read.isEmpty() : names.isEmpty()) {

@@ -144,11 +144,11 @@ public sealed interface Task<A extends Answer>
      *
      * @param targets only traces with a fragment in one of so many first sources are wanted
      * @param maxParts the answer is cut, and says so, at this many fragments
-     * @param range only traces with such a hash are wanted. Version 0.8 returns others too
+     * @param range only traces with such a hash are wanted
      */
     record FindSplit(int targets, int maxParts, HashRange range) implements OfParts<Answer.Ids> {
 
-        /** Asks each source only for the traces of its share. Version 0.5 finds none. */
+        /** Asks each source only for the traces of its share. */
         public static FindSplit lookupIn(HashRange range) {
             return new FindSplit(0, 0, range);
         }
@@ -168,8 +168,8 @@ public sealed interface Task<A extends Answer>
     /**
      * Asks a live-store for the times of its spans, and perhaps for more.
      *
-     * @param idsIn if present, the ids of its traces in this range. Version 0.8 returns all
-     * @param withRanges whether to measure the hash ranges of its traces. Version 0.8 does not
+     * @param idsIn if present, the ids of its traces in this range
+     * @param withRanges whether to measure the hash ranges of its traces
      */
     record ListRecent(Optional<HashRange> idsIn, boolean withRanges) implements OfRecent<Answer.Ids> {
         public static final ListRecent TIMES = new ListRecent(Optional.empty(), false);

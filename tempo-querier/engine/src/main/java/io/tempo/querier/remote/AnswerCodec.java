@@ -66,7 +66,6 @@ final class AnswerCodec {
         JobWork work = result.work();
         JobDone.Builder done =
                 JobDone.newBuilder()
-                        .setKnowsSplitTraces(true)
                         .setWork(
                                 JobWorkMessage.newBuilder()
                                         .setTraces(work.traces())

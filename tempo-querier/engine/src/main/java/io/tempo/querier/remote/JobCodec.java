@@ -57,9 +57,6 @@ import java.util.Set;
 /** Jobs as messages. */
 final class JobCodec {
 
-    /** The number of the field in which version 0.7 limited a search to some traces. */
-    private static final int RESERVED_IDS_FIELD = 21;
-
     private JobCodec() {}
 
     /**
@@ -308,10 +305,6 @@ final class JobCodec {
     }
 
     private static SearchTask search(SearchMessage message) {
-        // To ignore this field would return traces that the sender has not asked for.
-        if (message.getUnknownFields().hasField(RESERVED_IDS_FIELD)) {
-            throw new IllegalArgumentException("its sender " + JobExecution.TOO_OLD);
-        }
         return new SearchTask(
                 message.getQuery().isEmpty()
                         ? new SearchTask.Question.Tags(
@@ -332,9 +325,6 @@ final class JobCodec {
     }
 
     private static SeriesTask series(SeriesMessage message) {
-        if (message.getEncoding() < PartialSeries.ENCODING) {
-            throw new IllegalArgumentException("its sender " + JobExecution.TOO_OLD);
-        }
         return new SeriesTask(
                 message.getQuery(),
                 new MetricsRequest(

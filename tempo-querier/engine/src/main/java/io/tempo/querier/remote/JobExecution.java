@@ -60,7 +60,7 @@ record JobExecution(int maxMessageBytes) {
         try {
             JobResult result = work.run(job, control);
             JobDone.Builder done =
-                    AnswerCodec.encode(result, job).setPartitions(job.scope().partitionCount());
+                    AnswerCodec.encode(result, job);
             int bytes = done.buildPartial().getSerializedSize();
             return bytes <= maxMessageBytes
                     ? RecentJobOutcome.newBuilder().setDone(done)

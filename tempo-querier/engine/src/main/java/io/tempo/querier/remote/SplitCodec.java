@@ -38,8 +38,7 @@ final class SplitCodec {
         SplitMessage.Builder split =
                 SplitMessage.newBuilder()
                         .setWithout(bytes(subset.without()))
-                        .setJoinsRecent(subset.joinsRecent())
-                        .setSampleTo(1);
+                        .setJoinsRecent(subset.joinsRecent());
         switch (job.task()) {
             case Task.FindSplit find ->
                     split.setHashRange(find.range().toText())

@@ -139,17 +139,9 @@ final class JobExecutionTest {
                         new SearchTask.Question.TraceQlQuery("{ }"),
                         new SearchTask.Limits(1, 10, 1, 1, 1 << 20));
         Job job = new Job.Scan(new TenantId("t"), all, new Scope.Places(List.of(), List.of()));
-        JobMessage.Builder withIds = JobCodec.encode(job).toBuilder();
-        withIds.getSearchBuilder().setUnknownFields(bytesInField(21));
-        JobMessage.Builder oldSeries = JobCodec.encode(job).toBuilder();
-        oldSeries.getSeriesBuilder().setEncoding(3);
         JobMessage.Builder oldFacts =
                 JobCodec.encode(job).toBuilder().clearSearch().setUnknownFields(bytesInField(41));
 
-        assertThatThrownBy(() -> JobCodec.decode(withIds.build()))
-                .hasMessageContaining("upgrade one release at a time");
-        assertThatThrownBy(() -> JobCodec.decode(oldSeries.build()))
-                .hasMessageContaining("upgrade one release at a time");
         assertThatThrownBy(() -> JobCodec.decode(oldFacts.build()))
                 .hasMessageContaining("expected a sender of this or the previous release");
     }
@@ -184,8 +176,6 @@ final class JobExecutionTest {
 
         assertThat(message.getSeries().getEncoding()).isEqualTo(4);
         assertThat(done.getSeries().byteAt(0)).isEqualTo((byte) 4);
-        assertThat(done.getKnowsSplitTraces()).isTrue();
-        assertThat(done.getPartitions()).isEqualTo(2);
         assertThat(JobExecution.PROTOCOL).isEqualTo(0b11_0000_0011);
     }
 

@@ -270,8 +270,7 @@ public record SeriesKey(
 
     /** Writes this key in the form that {@link #read} reads. */
     public void write(PageOutput out) {
-        // The kind of a probe's series is padded to two bytes, which release 0.9 reads as the same
-        // varint. So both can use each other's indexes and job results.
+        // The kind of a probe's series is stored as a varint that is padded to two bytes.
         out.writeByte(kind.ordinal() | (isProbe ? 0x80 : 0));
         if (isProbe) {
             out.writeByte(0);

@@ -205,17 +205,6 @@ public final class IndexFile implements Cacheable {
         return head.parts().getOrDefault(part, List.of()).size();
     }
 
-    /** Whether the file has a part with a lower version at the end of its name than this one. */
-    public boolean hasEarlierVersionOf(String part) {
-        int dot = part.lastIndexOf('.');
-        for (int version = Integer.parseInt(part.substring(dot + 1)) - 1; version > 0; version--) {
-            if (pageCount(part.substring(0, dot + 1) + version) > 0) {
-                return true;
-            }
-        }
-        return false;
-    }
-
     /** The content of a page, little-endian. It is not added to the cache. */
     public ByteBuffer page(String part, int page) throws IOException {
         Content kept = cache.find(key, pageKey(part, page, Content.class), Content.class);

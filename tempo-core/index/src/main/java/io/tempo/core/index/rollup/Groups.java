@@ -156,10 +156,7 @@ final class Groups {
                 + table.spanCount() * (4 + 17L * values.length + (hasWeights() ? Double.BYTES : 0));
     }
 
-    /**
-     * Writes the groups of all views, or a 0 for an omitted view. Any weights come last, where
-     * release 0.9 ignores them.
-     */
+    /** Writes the groups of all views, or a 0 for an omitted view. Any weights come last. */
     static void writeAll(Map<RollupView, List<TierBuilder>> views, PageOutput out) {
         PageOutput weights = new PageOutput();
         boolean hasWeights = false;

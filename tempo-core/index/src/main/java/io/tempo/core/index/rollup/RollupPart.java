@@ -52,11 +52,6 @@ public final class RollupPart implements IndexPart {
         return file.pageCount(DIRECTORIES) == file.members().size();
     }
 
-    /** Whether a file has the rollups of an earlier release, which queries do not read. */
-    public static boolean isOutdatedIn(IndexFile file) {
-        return file.hasEarlierVersionOf(DIRECTORIES);
-    }
-
     @Override
     public Builder builder(BlockReader block, long memoryBytes) {
         return new RollupBuilder(block, memoryBytes);

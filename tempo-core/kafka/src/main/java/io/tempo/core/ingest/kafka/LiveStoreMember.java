@@ -54,7 +54,7 @@ public record LiveStoreMember(String instance, String zone, String address) {
 
     /**
      * The same with a configured client id, in which WarpStream looks for options between commas.
-     * It follows the zone, where earlier versions tolerate it.
+     * It follows the zone.
      */
     public String clientId(String configured) {
         String options = configured.isEmpty() ? "" : ',' + configured.replace(SEPARATOR, '_') + ',';

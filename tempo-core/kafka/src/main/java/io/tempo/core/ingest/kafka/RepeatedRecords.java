@@ -24,8 +24,7 @@ import java.util.Map;
  * two, so all readers decide alike if they first pass the records from {@link #lookBack} on. A
  * record that a reader has not seen can only make it keep a duplicate.
  *
- * <p>Records without the header are never repeats, so these readers agree with those of version 0.8
- * on everything that distributors of 0.8 write.
+ * <p>Records without the header are never repeats.
  *
  * <p>Memory: 21 to 43 bytes for each unexpired record. Not thread-safe.
  *

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Sends spans to one member, in the protocol that it speaks. Thread-safe. */
+/** Sends spans to one member. Thread-safe. */
 final class PeerPushes {
     /** Longer than a member waits for its log in the bucket. */
     private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -34,16 +34,7 @@ final class PeerPushes {
             return CompletableFuture.completedFuture(
                     new PushOutcome.Refused(refusal(problem.get())));
         }
-        if (!member.isOld()) {
-            return batches.add(request);
-        }
-        if (!link.isVerified()) {
-            // An old member does not check whom spans are meant for. A failed ping sets a problem.
-            return link.ping().exceptionally(_ -> false).thenCompose(_ -> push(request));
-        }
-        return link.watch(link.call(DEADLINE, stub -> stub.push(request)))
-                .thenApply(reply -> PushCodec.decode(member, reply))
-                .exceptionally(this::failed);
+        return batches.add(request);
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The callback completes the parts' futures.

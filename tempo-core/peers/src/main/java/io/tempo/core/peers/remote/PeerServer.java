@@ -31,7 +31,6 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -78,17 +77,12 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
     }
 
     @Override
-    public void push(PushRequest request, StreamObserver<PushReply> caller) {
-        answer(caller, () -> PushCodec.encode(store(Optional.empty(), request)));
-    }
-
-    @Override
     public void pushParts(PushPartsRequest request, StreamObserver<PushPartsReply> caller) {
         answer(caller, () -> store(request));
     }
 
     private PushPartsReply store(PushPartsRequest request) throws IOException {
-        Optional<UUID> incarnation = Optional.of(UUID.fromString(request.getIncarnation()));
+        UUID incarnation = UUID.fromString(request.getIncarnation());
         boolean late =
                 request.hasSentAtMillis()
                         && clockMillis() - request.getSentAtMillis() >= patience.toMillis();
@@ -111,7 +105,7 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
                 .build();
     }
 
-    private PushOutcome store(Optional<UUID> incarnation, PushRequest request) {
+    private PushOutcome store(UUID incarnation, PushRequest request) {
         int bytes = request.getSpans().size();
         if (!bodies.tryAcquire(bytes)) {
             return refusal("the replica has no memory for the request; retry later");

@@ -2,7 +2,6 @@ package io.tempo.core.storage.blocks;
 
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.files.FileFailure;
-import io.tempo.core.model.HashRange;
 import io.tempo.core.model.SizeSettings;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.storage.Concurrently;
@@ -63,9 +62,6 @@ final class TenantPoll {
     private final Map<TenantId, Set<ObjectInfo>> leftovers = new ConcurrentHashMap<>();
 
     private volatile boolean startsFromFreshIndexes;
-
-    /** The tenants with metas that this process has taken from an index since its last listing. */
-    private final Set<TenantId> takenFromIndex = ConcurrentHashMap.newKeySet();
 
     /**
      * What was found.
@@ -137,7 +133,6 @@ final class TenantPoll {
                                 ? replacesFirstListing(stored)
                                 : !before.createdAt.equals(stored.createdAt());
                 if (isCurrent || !settings.fallback()) {
-                    takenFromIndex.add(tenant);
                     metrics.builder(tenant, false);
                     return new Result(
                             stored.blocks(), stored.damaged(), indexes.get(tenant).seenChanges);
@@ -328,9 +323,6 @@ final class TenantPoll {
         Map<UUID, BlockMeta> knownLive = new HashMap<>(indexed);
         known.live().forEach(meta -> knownLive.put(meta.blockId(), meta));
         known.unmarked().forEach(meta -> knownLive.put(meta.blockId(), meta));
-        if (takenFromIndex.contains(tenant) || !indexed.isEmpty()) {
-            knownLive.values().removeIf(meta -> ids.live().contains(meta.blockId()) && mayLackRange(meta));
-        }
         Map<UUID, CompactedBlock> knownCompacted = new HashMap<>();
         for (CompactedBlock block : known.compacted()) {
             knownCompacted.put(block.meta().blockId(), block);
@@ -357,22 +349,11 @@ final class TenantPoll {
             }
         }
         Concurrently.forEach(unknown, settings.concurrency(), id -> read(tenant, id, ids, found));
-        takenFromIndex.remove(tenant);
         rereadSuccessors(tenant, unknown, found);
         if (!found.forbidden.isEmpty() && found.live.isEmpty() && found.compacted.isEmpty()) {
             throw found.forbidden.peek(); // it is not a few blocks that may not be read
         }
         return found;
-    }
-
-    /**
-     * Whether a meta from a tenant index must be read again. During a rolling upgrade, version 0.8
-     * drops the hash ranges of new blocks from the indexes that it writes.
-     */
-    private boolean mayLackRange(BlockMeta meta) {
-        return meta.hashRange().equals(HashRange.ALL)
-                && !meta.bloomChecksums().isEmpty()
-                && meta.endTime().isAfter(clock.instant().minus(REMEMBERED));
     }
 
     /**

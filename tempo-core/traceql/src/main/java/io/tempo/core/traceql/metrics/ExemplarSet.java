@@ -60,9 +60,6 @@ final class ExemplarSet {
     /** Adds a span that starts in the window; one that has less priority may go. */
     void add(Candidate candidate) {
         int at = slots.slot(candidate.exemplar.startNanos()) * perSlot;
-        if (at < 0) {
-            return; // a querier of an earlier release does not align its slots
-        }
         Candidate best = kept[at];
         if (perSlot == 1) {
             kept[at] = best == null || isBefore(candidate, best) ? candidate : best;

@@ -16,7 +16,7 @@ import java.util.function.LongConsumer;
  */
 public final class PartialSeries {
 
-    /** The version of {@link #toBytes}, and its first byte. Releases since 0.8 read it. */
+    /** The version of {@link #toBytes}, and its first byte. */
     public static final int ENCODING = 4;
 
     private final MetricsPlan plan;

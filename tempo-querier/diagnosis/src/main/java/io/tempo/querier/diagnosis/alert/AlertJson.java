@@ -108,7 +108,7 @@ final class AlertJson {
                         .filter(labels -> isWrittenAs(labels, json))
                         .forEach(labels -> starts.put(labels, start));
             } catch (IllegalArgumentException | DateTimeException _) {
-                // The alert is from another sender, or from release 0.8.
+                // The alert is from another sender.
             }
         }
         return starts;
