@@ -69,6 +69,8 @@ public final class OtlpJson {
 
     private int valueDepth;
 
+    /** Whether it reads a value of a block, where anything unexpected is damage. */
+    private boolean isStrict;
     /** The path of the first list or object that was skipped as unknown; null if none was. */
     private String skipped;
 
@@ -87,7 +89,7 @@ public final class OtlpJson {
         return toProtobuf(MessageType.REQUEST, json, offset, length);
     }
 
-    /** Likewise for a request of spans or of logs. Fields that are zero are written too. */
+    /** Likewise for a request of spans or of logs, or a single value. Fields that are zero are written too. */
     static byte[] toProtobuf(MessageType request, byte[] json, int offset, int length)
             throws OtlpException {
         try (JsonParser parser = FACTORY.createParser(json, offset, length)) {
@@ -146,6 +148,7 @@ public final class OtlpJson {
         if (parser.nextToken() != JsonToken.START_OBJECT) {
             throw unexpected("an object");
         }
+        isStrict = request == MessageType.ANY_VALUE;
         message(request);
         if (parser.nextToken() != null) {
             throw unexpected("the end of the request");
@@ -168,6 +171,9 @@ public final class OtlpJson {
     }
 
     private void unknown(MessageType type, String name) throws IOException {
+        if (isStrict) {
+            throw malformed(type.name + " has no field " + quoted(name));
+        }
         if (type == MessageType.REQUEST
                 && parser.currentToken() == JsonToken.START_OBJECT
                 && parser.getParsingContext().getNestingDepth() <= MAX_WRAPPERS
@@ -231,7 +237,9 @@ public final class OtlpJson {
                 int mark = out.begin(number);
                 int values = field.message() == MessageType.ANY_VALUE ? 1 : 0;
                 valueDepth += values;
-                if (valueDepth > OtlpScanner.MAX_VALUE_DEPTH) {
+                if (isStrict && valueDepth > AnyValueJson.MAX_DEPTH) {
+                    throw malformed("nested more than " + AnyValueJson.MAX_DEPTH + " deep");
+                } else if (!isStrict && valueDepth > OtlpScanner.MAX_VALUE_DEPTH) {
                     parser.skipChildren(); // the scanner cuts the list that has this value
                 } else {
                     message(field.message());
@@ -267,15 +275,10 @@ public final class OtlpJson {
     }
 
     private void text(int field) throws IOException {
-        switch (parser.currentToken()) {
-            case VALUE_STRING, VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT, VALUE_TRUE, VALUE_FALSE ->
-                    out.text(
-                            field,
-                            parser.getTextCharacters(),
-                            parser.getTextOffset(),
-                            parser.getTextLength());
-            default -> throw unexpected("a string");
+        if (isStrict ? parser.currentToken() != JsonToken.VALUE_STRING : !parser.currentToken().isScalarValue()) {
+            throw unexpected("a string");
         }
+        out.text(field, parser.getTextCharacters(), parser.getTextOffset(), parser.getTextLength());
     }
 
     private String string() throws IOException {
@@ -325,7 +328,7 @@ public final class OtlpJson {
             case VALUE_TRUE -> true;
             case VALUE_FALSE -> false;
             case VALUE_STRING ->
-                    switch (parser.getText()) {
+                    switch (isStrict ? "" : parser.getText()) {
                         case "true" -> true;
                         case "false" -> false;
                         default -> throw unexpected("true or false");
@@ -397,7 +400,8 @@ public final class OtlpJson {
             case "-Infinity" -> Double.NEGATIVE_INFINITY;
             default -> {
                 try {
-                    yield new BigDecimal(text).doubleValue();
+                    // BigDecimal has no negative zero.
+                    yield Math.copySign(new BigDecimal(text).doubleValue(), text.startsWith("-") ? -1 : 1);
                 } catch (NumberFormatException e) {
                     throw malformed("expected a number, got " + quoted(text));
                 }

@@ -1,8 +1,10 @@
 package io.tempo.core.otlp;
 
+import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
 
-import io.tempo.core.json.Json;
+import io.tempo.core.columns.Utf8;
 import io.tempo.core.model.LittleEndian;
 import io.tempo.core.otlp.MessageType.Field;
 
@@ -18,8 +20,12 @@ import java.util.HexFormat;
  */
 public final class OtlpJsonWriter {
 
+    private static final JsonFactory FACTORY =
+            JsonFactory.builder().disable(JsonWriteFeature.WRITE_HEX_UPPER_CASE).build();
+
     private final byte[] bytes;
     private final JsonGenerator out;
+    private int valueDepth;
 
     private OtlpJsonWriter(byte[] bytes, JsonGenerator out) {
         this.bytes = bytes;
@@ -32,9 +38,13 @@ public final class OtlpJsonWriter {
      * @param trace as {@link TraceEncoder} encodes it
      */
     public static byte[] toJson(byte[] trace) {
-        ByteArrayOutputStream json = new ByteArrayOutputStream(3 * trace.length);
-        try (JsonGenerator out = Json.FACTORY.createGenerator(json)) {
-            new OtlpJsonWriter(trace, out).message(MessageType.REQUEST, 0, trace.length);
+        return toJson(MessageType.REQUEST, trace);
+    }
+
+    static byte[] toJson(MessageType type, byte[] encoded) {
+        ByteArrayOutputStream json = new ByteArrayOutputStream(3 * encoded.length);
+        try (JsonGenerator out = FACTORY.createGenerator(json)) {
+            new OtlpJsonWriter(encoded, out).message(type, 0, encoded.length);
         } catch (IOException e) {
             throw new IllegalStateException("an encoded trace cannot be written as JSON", e);
         }
@@ -44,10 +54,15 @@ public final class OtlpJsonWriter {
     private void message(MessageType type, int from, int end) throws IOException {
         out.writeStartObject();
         int lists = 0;
-        WireCursor cursor = new WireCursor(bytes, from, end);
+        int values = type == MessageType.ANY_VALUE ? 1 : 0;
+        valueDepth += values;
+        WireCursor cursor =
+                new WireCursor(bytes, type.oneof ? lastField(type, from, end) : from, end);
         while (cursor.next()) {
-            Field field = type.field(cursor.field());
-            if (field == null || (lists >> field.number() & 1) != 0) {
+            Field field = fieldAt(type, cursor);
+            if (field == null
+                    || (lists >> field.number() & 1) != 0
+                    || (field.repeated() && valueDepth > AnyValueJson.MAX_DEPTH)) {
                 continue;
             }
             out.writeFieldName(field.jsonName());
@@ -58,7 +73,30 @@ public final class OtlpJsonWriter {
                 value(field, cursor);
             }
         }
+        valueDepth -= values;
         out.writeEndObject();
+    }
+
+    /**
+     * Null if it is unknown, or an index into a profile's strings, for which Tempo would refuse a
+     * value.
+     */
+    private static Field fieldAt(MessageType type, WireCursor cursor) {
+        Field field = type.field(cursor.field());
+        return field != null
+                        && field.wireType() == (cursor.tag() & 7)
+                        && field.kind() != MessageType.Kind.INT32
+                ? field
+                : null;
+    }
+
+    private int lastField(MessageType type, int from, int end) {
+        int last = end;
+        WireCursor cursor = new WireCursor(bytes, from, end);
+        while (cursor.next()) {
+            last = fieldAt(type, cursor) == null ? last : cursor.tagStart();
+        }
+        return last;
     }
 
     /** All values of a field; others may be in between. */
@@ -66,7 +104,7 @@ public final class OtlpJsonWriter {
         out.writeStartArray();
         WireCursor cursor = new WireCursor(bytes, from, end);
         while (cursor.next()) {
-            if (cursor.field() == field.number()) {
+            if (cursor.tag() == (field.number() << 3 | field.wireType())) {
                 value(field, cursor);
             }
         }
@@ -76,7 +114,10 @@ public final class OtlpJsonWriter {
     private void value(Field field, WireCursor at) throws IOException {
         switch (field.kind()) {
             case MESSAGE -> message(field.message(), at.start(), at.end());
-            case TEXT -> out.writeUTF8String(bytes, at.start(), at.length());
+            case TEXT -> {
+                byte[] text = Utf8.repair(bytes, at.start(), at.length());
+                out.writeUTF8String(text, 0, text.length);
+            }
             case TRACE_ID -> id(at, 16);
             case SPAN_ID -> id(at, 8);
             case BASE64 -> out.writeBinary(Arrays.copyOfRange(bytes, at.start(), at.end()));
@@ -84,9 +125,19 @@ public final class OtlpJsonWriter {
             case INT32, SPAN_KIND, STATUS_CODE, SEVERITY -> out.writeNumber((int) at.number());
             case UINT32 -> out.writeNumber(at.number());
             case INT64 -> out.writeString(Long.toString(at.number()));
-            case DOUBLE -> out.writeNumber(Double.longBitsToDouble(at.fixed64()));
+            case DOUBLE -> number(Double.longBitsToDouble(at.fixed64()));
             case FIXED64 -> out.writeString(Long.toUnsignedString(at.fixed64()));
             case FIXED32 -> out.writeNumber(LittleEndian.getInt(bytes, at.start()) & 0xFFFFFFFFL);
+        }
+    }
+
+    /** Writes 2 rather than 2.0, as blocks of Tempo have it. */
+    private void number(double value) throws IOException {
+        String text = Double.toString(value);
+        if (text.endsWith(".0")) {
+            out.writeNumber(text.substring(0, text.length() - 2));
+        } else {
+            out.writeNumber(value);
         }
     }
 
