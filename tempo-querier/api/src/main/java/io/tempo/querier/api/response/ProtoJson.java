@@ -6,6 +6,8 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageOrBuilder;
 
+import io.tempo.core.tempopb.Sample;
+
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -53,18 +55,16 @@ public final class ProtoJson {
         new ProtoJson(out, afterElement).message(message);
     }
 
-    /** Writes a message that is not among the frequent ones, or has something unusual. */
-    static void anyMessage(StringBuilder out, MessageOrBuilder message) {
-        new ProtoJson(out, () -> {}).anyMessage(message);
-    }
-
     private void message(MessageOrBuilder message) {
-        if (!FrequentMessages.write(out, message)) {
-            anyMessage(message);
+        // Series are mostly samples, which take three times as long by their descriptor.
+        if (message instanceof Sample sample && sample.getTimestampMs() != 0) {
+            out.append("{\"timestampMs\":\"").append(sample.getTimestampMs()).append('"');
+            if (Double.doubleToRawLongBits(sample.getValue()) != 0) {
+                JsonText.number(out.append(",\"value\":"), sample.getValue());
+            }
+            out.append('}');
+            return;
         }
-    }
-
-    private void anyMessage(MessageOrBuilder message) {
         out.append('{');
         for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
             if (!shown(message, field)) {
