@@ -4,6 +4,7 @@ import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
 import io.tempo.app.terminal.ExitCodes;
 import io.tempo.app.terminal.StandardOutput;
+import io.tempo.core.memory.UsableProcessors;
 import io.tempo.core.tls.SystemAuthorities;
 
 import picocli.CommandLine;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.Set;
 
 /** Starts a target, or runs a command. */
@@ -54,9 +56,19 @@ public final class Main {
         System.setProperty("com.linecorp.armeria.warnNettyVersions", "false");
         // Events for recordings of memory, which would start the JVM's flight recorder with each process.
         System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
+        limitThreads();
         forgetNamesSoon();
         SystemAuthorities.install();
         Logging.quietLibraries();
+    }
+
+    /** Libraries would size their thread pools and buffer pools for all processors of the node. */
+    private static void limitThreads() {
+        int processors = UsableProcessors.count();
+        Properties properties = System.getProperties();
+        properties.putIfAbsent("jdk.virtualThreadScheduler.parallelism", Integer.toString(processors));
+        properties.putIfAbsent("io.netty.availableProcessors", Integer.toString(processors));
+        properties.putIfAbsent("com.linecorp.armeria.numCommonWorkers", Integer.toString(2 * processors));
     }
 
     /**

@@ -225,6 +225,7 @@ record JvmOptions(List<String> given, List<String> inherited) {
                 options.add(brief || shrinks ? "-XX:+UseSerialGC" : "-XX:+UseParallelGC");
             }
         }
+        options.addAll(threadLimits(Runtime.getRuntime().availableProcessors(), heap));
         // For commands too, which share the server's start-up cache.
         if (!has("-XX:.Use(CompactObjectHeaders|CompressedClassPointers)") && !nameACache()) {
             options.add("-XX:+UseCompactObjectHeaders");
@@ -239,6 +240,17 @@ record JvmOptions(List<String> given, List<String> inherited) {
         options.add(SAFE_BASE64);
         options.addAll(given);
         return options;
+    }
+
+    /**
+     * On a large node, the JVM's threads would take more memory than a container with a small heap
+     * has beside it. The server sizes its own pools by the same rule ({@code UsableProcessors}).
+     */
+    List<String> threadLimits(int processors, long heapMegabytes) {
+        long usable = Math.max(4, heapMegabytes / 256);
+        return Stream.of("-XX:ParallelGCThreads=" + usable, "-XX:CICompilerCount=" + (3 + usable / 8))
+                .filter(option -> usable < processors && !has(kindOf(option).replace("Parallel", ".*")))
+                .toList();
     }
 
     /** A pattern for an option with any value or sign. */

@@ -65,6 +65,16 @@ final class JvmOptionsTest {
     }
 
     @Test
+    void theJvmsThreadsFollowTheHeapOnALargeNode() {
+        assertThat(given().threadLimits(192, 256))
+                .containsExactly("-XX:ParallelGCThreads=4", "-XX:CICompilerCount=3");
+        assertThat(given("-XX:CICompilerCount=2").threadLimits(192, 8192))
+                .containsExactly("-XX:ParallelGCThreads=32");
+        assertThat(given().threadLimits(4, 256)).isEmpty();
+        assertThat(given().threadLimits(32, 8192)).isEmpty();
+    }
+
+    @Test
     void aSmallHeapGetsACollectorThatReturnsMemory() {
         assertThat(given("-Xmx640m").withDefaults(SERVER))
                 .contains("-XX:+UseSerialGC", "-XX:NewSize=16m", "-XX:MaxNewSize=80m");

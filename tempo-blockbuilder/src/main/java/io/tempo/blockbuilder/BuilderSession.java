@@ -16,6 +16,7 @@ import io.tempo.core.ingest.kafka.SpanLogReader;
 import io.tempo.core.ingest.kafka.SpanLogTick;
 import io.tempo.core.ingest.kafka.SpanLogTopic;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
+import io.tempo.core.memory.UsableProcessors;
 import io.tempo.core.model.SizeSettings;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.retry.Intervals;
@@ -234,7 +235,7 @@ final class BuilderSession implements AutoCloseable {
             }
             long bytes = sections.stream().mapToLong(Ended::bytes).sum();
             // The size of the next section is known only when it has been read.
-            if (sections.size() == Runtime.getRuntime().availableProcessors()
+            if (sections.size() == UsableProcessors.count()
                     || (!sections.isEmpty() && bytes + size.maxBytes() > SECTIONS_BYTES)
                     || stopping.getAsBoolean()) {
                 break;

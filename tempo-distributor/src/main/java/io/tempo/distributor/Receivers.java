@@ -8,6 +8,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 
 import io.tempo.core.config.ReceiversConfig;
 import io.tempo.core.memory.MemoryAccount;
+import io.tempo.core.memory.UsableProcessors;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
 import io.tempo.core.server.CrossOrigin;
@@ -36,7 +37,7 @@ public final class Receivers implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(Receivers.class);
 
     /** Enough for the requests that arrive during a pause of the collector. */
-    private static final int MAX_PLATFORM_THREADS = Math.max(128, 8 * Runtime.getRuntime().availableProcessors());
+    private static final int MAX_PLATFORM_THREADS = Math.max(128, 8 * UsableProcessors.count());
 
     private final IngestThreads workers = new IngestThreads(MAX_PLATFORM_THREADS);
     private final List<Server> servers = new ArrayList<>();

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.tempo.core.block.BlockVersion;
 import io.tempo.core.config.BlockConfig;
 import io.tempo.core.config.LiveStoreConfig;
+import io.tempo.core.memory.UsableProcessors;
 import io.tempo.core.memory.WorkBudget;
 
 import java.nio.file.Path;
@@ -176,6 +177,6 @@ public record LiveStoreSettings(
 
     /** Memory at which a segment is closed, whatever its block would be. Three stay open. */
     long maxHeadMemoryBytes() {
-        return Math.min(maxOpenBytes() / 5 * 2, HEAD_BYTES_PER_PROCESSOR * Runtime.getRuntime().availableProcessors());
+        return Math.min(maxOpenBytes() / 5 * 2, HEAD_BYTES_PER_PROCESSOR * UsableProcessors.count());
     }
 }

@@ -4,6 +4,7 @@ import io.tempo.core.ingest.IngestBackpressureException;
 import io.tempo.core.ingest.PushResult;
 import io.tempo.core.ingest.SpanSink;
 import io.tempo.core.memory.MemoryAccount;
+import io.tempo.core.memory.UsableProcessors;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.tasks.RateLimitedLogger;
@@ -39,7 +40,7 @@ public final class SpanTap implements SpanSink, AutoCloseable {
     private final int shareRatio;
     private final ExecutorService threads =
             Executors.newFixedThreadPool(
-                    Runtime.getRuntime().availableProcessors(),
+                    UsableProcessors.count(),
                     Thread.ofPlatform().daemon().name("metrics-generator-", 0).factory());
 
     /** A tenant is here as long as it has one task, which is queued or running. Guards itself. */

@@ -11,6 +11,7 @@ import io.tempo.app.terminal.Quantity;
 import io.tempo.app.terminal.Terminal;
 import io.tempo.core.block.BlockCheck;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.memory.UsableProcessors;
 import io.tempo.core.storage.Concurrently;
 
 import picocli.CommandLine.Command;
@@ -69,7 +70,7 @@ final class VerifyCommand extends StorageCommand {
         List<Verified> all = Collections.synchronizedList(new ArrayList<>());
         Concurrently.forEach(
                 blocks,
-                Runtime.getRuntime().availableProcessors(),
+                UsableProcessors.count(),
                 block -> {
                     Verified verified =
                             new Verified(

@@ -2,6 +2,7 @@ package io.tempo.app.process;
 
 import io.tempo.app.status.PartitionPages;
 import io.tempo.core.config.Config;
+import io.tempo.core.memory.UsableProcessors;
 import io.tempo.livestore.LiveStoreSettings;
 import io.tempo.livestore.kafka.AdvertisedAddress;
 import io.tempo.livestore.kafka.KafkaLiveStore;
@@ -37,7 +38,7 @@ final class LiveStoreProcess implements Composition {
                         shell.clock(),
                         shell.metrics());
         shell.memory().countLiveColumns(store::memoryBytes);
-        int jobs = Runtime.getRuntime().availableProcessors();
+        int jobs = UsableProcessors.count();
         LiveStoreServer server =
                 new LiveStoreServer(
                         new PartitionReader(

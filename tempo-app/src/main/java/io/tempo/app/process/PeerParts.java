@@ -11,6 +11,7 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.PeersConfig;
 import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.ingest.SpanSink;
+import io.tempo.core.memory.UsableProcessors;
 import io.tempo.core.peers.LeaseWatch;
 import io.tempo.core.peers.MembershipSnapshot;
 import io.tempo.core.peers.Peer;
@@ -47,7 +48,7 @@ import java.util.UUID;
  */
 final class PeerParts implements RecentParts {
 
-    private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
+    private static final int PROCESSORS = UsableProcessors.count();
 
     /** Jobs that wait for other instances, beside those that keep the processors busy. */
     private static final int WAITING_JOBS = 16;

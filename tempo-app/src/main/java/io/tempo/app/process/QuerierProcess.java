@@ -4,6 +4,7 @@ import io.tempo.app.status.PartitionPages;
 import io.tempo.app.status.RingMetrics;
 import io.tempo.core.config.Config;
 import io.tempo.core.ingest.kafka.PartitionOwners;
+import io.tempo.core.memory.UsableProcessors;
 import io.tempo.core.storage.blocks.BlockStore;
 import io.tempo.querier.remote.FrontendPullers;
 import io.tempo.querier.remote.LiveStoreClient;
@@ -32,7 +33,7 @@ final class QuerierProcess implements Composition {
         shell.page(pages.owners(owners));
         shell.page(pages.liveStores(owners));
         shell.listen();
-        int processors = Runtime.getRuntime().availableProcessors();
+        int processors = UsableProcessors.count();
         Queriers queriers =
                 Queriers.of(
                         shell,

@@ -24,6 +24,7 @@ import io.tempo.core.config.Config;
 import io.tempo.core.config.Target;
 import io.tempo.core.config.loader.LoadedConfig;
 import io.tempo.core.index.IndexStore;
+import io.tempo.core.memory.UsableProcessors;
 import io.tempo.core.metrics.GoRuntimeMetrics;
 import io.tempo.core.overrides.Overrides;
 import io.tempo.core.server.Access;
@@ -201,7 +202,7 @@ final class Shell implements AutoCloseable {
     /** The scheduler of all jobs that run in this process. */
     ScanScheduler scans() {
         if (scans == null) {
-            int processors = Runtime.getRuntime().availableProcessors();
+            int processors = UsableProcessors.count();
             if (config().target() == Target.QUERIER) {
                 processors = Math.min(processors, config().querier().maxConcurrentQueries());
             }

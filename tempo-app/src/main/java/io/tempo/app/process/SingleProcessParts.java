@@ -3,6 +3,7 @@ package io.tempo.app.process;
 import io.tempo.backend.redaction.RecentSpans;
 import io.tempo.core.ingest.RecentRequests;
 import io.tempo.core.ingest.SpanSink;
+import io.tempo.core.memory.UsableProcessors;
 import io.tempo.livestore.LiveStore;
 import io.tempo.livestore.LiveStoreSettings;
 import io.tempo.querier.Querier;
@@ -32,7 +33,7 @@ final class SingleProcessParts implements RecentParts {
                 new JobQueue(shell.config().queryFrontend().maxOutstandingPerTenant(), metrics);
         shell.memory().countLiveColumns(liveStore::memoryBytes);
         shell.memory().pool().yieldToIngest(liveStore::isBehind);
-        int processors = Runtime.getRuntime().availableProcessors();
+        int processors = UsableProcessors.count();
         Queriers queriers = Queriers.of(shell, backend.store(), Querier.NO_PARTITIONS, processors);
         shell.serving("querier", queriers.start(queue, 0));
         shell.serving("job-queue", queue);

@@ -21,6 +21,7 @@ import io.tempo.core.ingest.kafka.SpanLogThread;
 import io.tempo.core.ingest.kafka.SpanLogTopic;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
+import io.tempo.core.memory.UsableProcessors;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.recent.RecentPartitions;
 import io.tempo.core.recent.RecentPartitions.NotOwnedException;
@@ -95,7 +96,7 @@ public final class KafkaLiveStore implements RecentPartitions, AutoCloseable {
     private final Map<Integer, OwnedPartition> partitions = new ConcurrentHashMap<>();
     private final ExecutorService takers =
             Executors.newFixedThreadPool(
-                    Runtime.getRuntime().availableProcessors(),
+                    UsableProcessors.count(),
                     Thread.ofPlatform().daemon().name("live-store-take-", 0).factory());
     private final PeriodicTask upkeep;
     private final SpanLogThread thread;

@@ -19,6 +19,7 @@ import io.tempo.core.ingest.kafka.SpanLogThread;
 import io.tempo.core.ingest.kafka.SpanLogTopic;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
+import io.tempo.core.memory.UsableProcessors;
 import io.tempo.core.retry.Intervals;
 import io.tempo.core.storage.Concurrently;
 import io.tempo.metricsgen.MetricsGenerator;
@@ -340,7 +341,7 @@ public final class LogReader implements AutoCloseable {
                 partitions.keySet().stream().filter(p -> !p.isEmpty()).toList();
         Concurrently.forEachInterruptibly(
                 fetched,
-                Runtime.getRuntime().availableProcessors(),
+                UsableProcessors.count(),
                 partition ->
                         partitions
                                 .get(partition)

@@ -29,7 +29,7 @@ public final class WorkBudget {
 
     /** How many tasks of a size the processors and some memory allow; at least 1. */
     public static int parallelism(long bytes, long bytesPerTask) {
-        return Math.clamp(bytes / bytesPerTask, 1, Runtime.getRuntime().availableProcessors());
+        return Math.clamp(bytes / bytesPerTask, 1, UsableProcessors.count());
     }
 
     /** The most tasks that run at once. */
