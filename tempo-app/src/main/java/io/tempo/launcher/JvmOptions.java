@@ -84,11 +84,15 @@ record JvmOptions(List<String> given, List<String> inherited) {
     /**
      * G1 takes memory from the system as the live data grows, and returns it when the server is idle.
      * It also frees large columns without moving them, so its pauses do not grow with the heap.
+     *
+     * <p>G1 also grows the heap, by up to twice its size, when pauses exceed a share of the time:
+     * 1 / (1 + GCTimeRatio) at half of the maximum heap, and proportionally less below. Growing
+     * saves few pauses, since the young generation is limited, so that share is high.
      */
     private static final List<String> GROWING_HEAP =
             List.of(
                     "-XX:+UseG1GC",
-                    "-XX:GCTimeRatio=9",
+                    "-XX:GCTimeRatio=3",
                     "-XX:MaxTenuringThreshold=1",
                     "-XX:G1PeriodicGCInterval=60000");
 
@@ -100,12 +104,6 @@ record JvmOptions(List<String> given, List<String> inherited) {
     private static final int MIN_FREE_PERCENT = 30;
 
     private static final int MAX_FREE_PERCENT = 60;
-
-    /**
-     * G1 would give all free regions to the young generation, and then grow the heap for each large
-     * column. With the default heap, this share is 128 MiB for each processor.
-     */
-    private static final int HEAP_PER_YOUNG = 11;
 
     /**
      * Up to this size a server uses the serial collector. It needs less memory beside the heap than
@@ -211,7 +209,7 @@ record JvmOptions(List<String> given, List<String> inherited) {
             }
             options.addAll(freeRatios());
             if (!has("-Xmn.*|-XX:.*New(Size|Ratio).*")) {
-                options.add("-XX:MaxNewSize=" + heap / HEAP_PER_YOUNG + "m");
+                options.add("-XX:MaxNewSize=" + maxYoungMegabytes(heap) + "m");
             }
             if (!has(FIRST_HEAP)) {
                 options.add("-Xms32m");
@@ -256,6 +254,16 @@ record JvmOptions(List<String> given, List<String> inherited) {
     /** A pattern for an option with any value or sign. */
     private static String kindOf(String option) {
         return option.replaceAll("=.*", "=.*").replace(":-", ":.");
+    }
+
+    /**
+     * G1 would give all free regions to the young generation, and then grow the heap for each large
+     * column. It does so until a full young generation fits beside the occupancy at which it marks,
+     * so each MiB here adds about three to the heap of a compaction. With the default heap, this is
+     * 64 MiB for each processor, and at least 128.
+     */
+    private static long maxYoungMegabytes(long heapMegabytes) {
+        return Math.max(heapMegabytes / 22, Math.min(128, heapMegabytes / 11));
     }
 
     /** The JVM refuses a minimum above the maximum, so a user's minimum keeps the JVM's maximum. */

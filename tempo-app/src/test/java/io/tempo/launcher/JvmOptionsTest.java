@@ -61,7 +61,7 @@ final class JvmOptionsTest {
                 .contains("-XX:+UseG1GC", "-Xms32m", "-XX:MinHeapFreeRatio=30")
                 .noneMatch(option -> option.startsWith("-Xmn"));
         assertThat(given("-Xmx2g", "-Xms1g", "-XX:GCTimeRatio=19").withDefaults(SERVER))
-                .doesNotContain("-Xms32m", "-XX:GCTimeRatio=9");
+                .doesNotContain("-Xms32m", "-XX:GCTimeRatio=3");
     }
 
     @Test
@@ -96,8 +96,9 @@ final class JvmOptionsTest {
     @Test
     void theYoungGenerationAndTheFreeSpaceAreLimitedUnlessTheUserSizesThem() {
         assertThat(given("-Xmx2816m").withDefaults(SERVER))
-                .contains("-XX:MaxNewSize=256m", "-XX:MaxHeapFreeRatio=60");
-        assertThat(given("-Xmx11g").forImage(SERVER, true)).contains("-XX:MaxNewSize=1024m");
+                .contains("-XX:MaxNewSize=128m", "-XX:MaxHeapFreeRatio=60");
+        assertThat(given("-Xmx1228m").withDefaults(SERVER)).contains("-XX:MaxNewSize=111m");
+        assertThat(given("-Xmx11g").forImage(SERVER, true)).contains("-XX:MaxNewSize=512m");
         for (String young : List.of("-Xmn1g", "-XX:NewSize=1g", "-XX:NewRatio=2")) {
             assertThat(given("-Xmx4g", young).withDefaults(SERVER))
                     .noneMatch(option -> option.startsWith("-XX:MaxNewSize"));
