@@ -15,6 +15,7 @@ import io.tempo.core.index.rollup.RollupPart;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.index.search.TimesPart;
 import io.tempo.core.index.search.ValuesPart;
+import io.tempo.core.model.SizeSettings;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -47,6 +48,9 @@ final class IndexParts {
 
     /** Row groups count as at least this large, so that small blocks have whole indexes too. */
     private static final long LEAST_ROW_GROUP_BYTES = 1 << 20;
+
+    /** Facts and rollups hold about 250 bytes of columns for each span of a slice. */
+    private static final int SLICE_SPANS = SizeSettings.get("indexSliceSpans", 100_000);
 
     /** Each file has this part, except those of releases that counted log records as spans. */
     private static final String HIDES_RECORDS = "hides-log-records.1";
@@ -97,7 +101,8 @@ final class IndexParts {
                 if (cancelled.getAsBoolean()) {
                     throw new CancellationException("indexing was cancelled");
                 }
-                IndexPart.addRowGroup(builders, rowGroup, block.table(rowGroup), writer);
+                IndexPart.addRowGroup(
+                        builders, rowGroup, block.table(rowGroup), SLICE_SPANS, writer);
             }
             // Flat tables and hashes have kept to shares of their row groups. The listed values,
             // and then the rollup, get no more than is left.

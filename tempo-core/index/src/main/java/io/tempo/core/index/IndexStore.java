@@ -78,6 +78,9 @@ public final class IndexStore {
                     FOLDER + "[^/]+/[-+\\d]+-" + ObjectStore.UUID_REGEX + "\\" + DAY_SUFFIX);
     private static final int CONCURRENT_READS = 16;
 
+    /** For the dictionaries and page indexes of the one row group that is being indexed. */
+    private static final long ROW_GROUP_CACHE_BYTES = 16 << 20;
+
     /** A smaller block is scanned about as fast as its index is read. */
     public static final long LEAST_EARLY_BYTES = SizeSettings.get("indexedBlockBytes", 1 << 20);
 
@@ -235,7 +238,8 @@ public final class IndexStore {
         try (SpooledSource source = new SpooledSource(blocks.source(meta), () -> check(cancelled));
                 ObjectOutput out = objects.create(key)) {
             // A cache of its own, so that indexing does not evict what queries need.
-            BlockReader block = BlockReader.open(meta, source, new ColumnCache(memoryBytes / 4));
+            long cacheBytes = Math.min(memoryBytes / 4, ROW_GROUP_CACHE_BYTES);
+            BlockReader block = BlockReader.open(meta, source, new ColumnCache(cacheBytes));
             long size =
                     IndexParts.writeBlock(
                             block, parts, copyFiles, out, memoryBytes * 3 / 4, cancelled);

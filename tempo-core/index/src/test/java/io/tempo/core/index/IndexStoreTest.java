@@ -42,6 +42,7 @@ import java.util.Base64;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
@@ -169,7 +170,39 @@ final class IndexStoreTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 70, 1500})
+    void slicesOfARowGroupGiveTheSameIndexAsTheWhole(int sliceSpans) throws IOException {
+        Random random = new Random(sliceSpans);
+        TestSpans out = new TestSpans();
+        int scope = out.scope("", "", Map.of());
+        int[] services = {out.service("web"), out.service("stock"), out.service("bank")};
+        for (int trace = 1; trace <= 30 + sliceSpans; trace++) {
+            for (int depth = 0, spans = 1 + random.nextInt(6); depth < spans; depth++) {
+                boolean isRecord = depth > 0 && depth == spans - 1 && random.nextInt(5) == 0;
+                out.use(services[depth / 2], scope);
+                out.begin(trace, depth + 1, depth)
+                        .name(isRecord ? LoggedExceptions.SPAN_NAME : "op" + random.nextInt(9))
+                        .kind(depth % 2 == 0 ? TestSpans.SERVER : TestSpans.CLIENT)
+                        .time(1_000_000_000L * (1 + random.nextInt(99)), random.nextInt(1 << 30))
+                        .status(random.nextInt(10) == 0 ? 2 : 0, "")
+                        .attribute("http.route", "/route" + random.nextInt(5))
+                        .end();
+            }
+        }
+        BlockMeta meta = store(1, out);
+
+        byte[] sliced = objects.get(indexInSlices(meta, sliceSpans).key());
+
+        assertThat(sliced).isEqualTo(objects.get(indexInSlices(meta, Integer.MAX_VALUE).key()));
+    }
+
     private IndexEntry indexAsEarlierRelease(BlockMeta meta, String... markers) throws IOException {
+        return indexInSlices(meta, Integer.MAX_VALUE, markers);
+    }
+
+    private IndexEntry indexInSlices(BlockMeta meta, int sliceSpans, String... markers)
+            throws IOException {
         BlockReader block = blocks.open(meta);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         IndexWriter writer = new IndexWriter(bytes, () -> false);
@@ -178,7 +211,7 @@ final class IndexStoreTest {
         }
         List<IndexPart.Builder> builders =
                 IndexParts.ALL.stream().map(part -> part.builder(block, MEMORY)).toList();
-        IndexPart.addRowGroup(builders, 0, block.table(0), writer);
+        IndexPart.addRowGroup(builders, 0, block.table(0), sliceSpans, writer);
         for (IndexPart.Builder builder : builders) {
             builder.write(writer);
             builder.close();

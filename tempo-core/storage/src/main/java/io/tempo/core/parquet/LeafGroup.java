@@ -32,6 +32,9 @@ final class LeafGroup {
 
     private boolean certain;
 
+    /** The last leaf in this group or below it. */
+    private int lastLeaf;
+
     private LeafGroup(LeafGroup parent, int definition, int ordinal) {
         this.parent = parent;
         this.definition = definition;
@@ -40,6 +43,10 @@ final class LeafGroup {
 
     int presence() {
         return presence;
+    }
+
+    boolean endsWith(Leaf leaf) {
+        return leaf.ordinal() == lastLeaf;
     }
 
     /** Whether every element of the group has a value of the leaf. */
@@ -98,6 +105,8 @@ final class LeafGroup {
                         }
                     }
                 }
+                own.lastLeaf = next - 1;
+                group.lastLeaf = next - 1;
             }
         }
     }

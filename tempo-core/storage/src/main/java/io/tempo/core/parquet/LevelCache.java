@@ -2,11 +2,12 @@ package io.tempo.core.parquet;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.WeakHashMap;
 
 /**
  * Pages of levels, encoded and compressed once. Leaves below one node have the same levels, and
  * whoever fills {@link LeafData} gives them the same arrays: these are told apart by identity.
- * Lives for one row group.
+ * Lives for one row group, and keeps no array of levels alive.
  */
 final class LevelCache {
 
@@ -16,16 +17,20 @@ final class LevelCache {
     /** Levels of so many bytes are mostly those that all leaves without values share. */
     private static final int SHARED = 1 << 13;
 
-    /** Records compare arrays by identity. */
-    private record LevelKey(byte[] levels, int from, int to, int width) {}
+    private record LevelKey(int from, int to, int width) {}
 
-    private record CountKey(byte[] levels, int from, int to, int level) {}
+    private record CountKey(int from, int to, int level) {}
 
-    private record CutKey(byte[] repetition, int entries, int pageEntries) {}
+    private record CutKey(int entries, int pageEntries) {}
 
-    private final Map<LevelKey, Page> pages = new HashMap<>();
-    private final Map<CountKey, Integer> counts = new HashMap<>();
-    private final Map<CutKey, PageCuts> cuts = new HashMap<>();
+    /** What is known of one array of levels. */
+    private static final class Known {
+        final Map<LevelKey, Page> pages = new HashMap<>();
+        final Map<CountKey, Integer> counts = new HashMap<>();
+        final Map<CutKey, PageCuts> cuts = new HashMap<>();
+    }
+
+    private final Map<byte[], Known> byLevels = new WeakHashMap<>();
     private final ByteSink sink = new ByteSink(1 << 12);
     private final ByteSink frame = new ByteSink(1 << 12);
 
@@ -60,7 +65,8 @@ final class LevelCache {
     /** The levels {@code [from, to)}, of which {@code max} is the largest possible. */
     Page page(byte[] levels, int from, int to, int max) {
         int width = Levels.width(max);
-        LevelKey key = new LevelKey(levels, from, to, width);
+        Map<LevelKey, Page> pages = known(levels).pages;
+        LevelKey key = new LevelKey(from, to, width);
         Page page = pages.get(key);
         if (page == null) {
             sink.clear();
@@ -89,24 +95,21 @@ final class LevelCache {
 
     /** How many of the levels {@code [from, to)} are {@code level}. */
     int count(byte[] levels, int from, int to, int level) {
-        return counts.computeIfAbsent(
-                new CountKey(levels, from, to, level),
-                key -> Levels.count(levels, from, to, level));
+        return known(levels).counts.computeIfAbsent(
+                new CountKey(from, to, level), key -> Levels.count(levels, from, to, level));
     }
 
     PageCuts cuts(byte[] repetition, int entries, int pageEntries) {
-        CutKey key = new CutKey(repetition, entries, pageEntries);
-        PageCuts known = cuts.get(key);
-        if (known == null) {
-            known = PageCuts.byEntries(repetition, entries, pageEntries);
-            cuts.put(key, known);
-        }
-        return known;
+        return known(repetition).cuts.computeIfAbsent(
+                new CutKey(entries, pageEntries),
+                key -> PageCuts.byEntries(repetition, entries, pageEntries));
+    }
+
+    private Known known(byte[] levels) {
+        return byLevels.computeIfAbsent(levels, key -> new Known());
     }
 
     void clear() {
-        pages.clear();
-        counts.clear();
-        cuts.clear();
+        byLevels.clear();
     }
 }

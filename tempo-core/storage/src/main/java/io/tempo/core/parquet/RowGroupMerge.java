@@ -156,6 +156,10 @@ final class RowGroupMerge {
         }
         LeafGroup group = groups[leaf.ordinal()];
         Shape shape = shape(group);
+        // Together, the shapes of all groups would take more memory than any leaf.
+        for (LeafGroup g = group; g != null && g.endsWith(leaf); g = g.parent) {
+            shapes[g.ordinal] = null;
+        }
         LeafData[] data = null;
         if (presenceLeaf == leaf.ordinal()) {
             data = presenceData;

@@ -125,8 +125,11 @@ final class FactBuilder {
     private final boolean judgesInPlace;
 
     private final IdentityHashMap<TraceCause, ErrorType> errorTypes = new IdentityHashMap<>();
-    private final TraceFacts.Builder traces = new TraceFacts.Builder();
-    private final SpanFacts.Builder spans = new SpanFacts.Builder();
+    private final TraceFacts.Builder traces;
+    private final SpanFacts.Builder spans;
+
+    /** The number in {@link #traces} of each of the {@link #types}. */
+    private final int[] typeNumbers;
 
     /**
      * For how many traces of {@link #withErrors} the outcome has been found. {@code batch} finds it
@@ -139,8 +142,46 @@ final class FactBuilder {
     /** The position of the last judged trace in the table of {@link #batch}. */
     private int inBatch;
 
-    FactBuilder(TraceTable table) {
+    /** Collects the facts of one table, or of consecutive slices of one. */
+    static final class Output {
+        private final TraceFacts.Builder traces = new TraceFacts.Builder();
+        private final SpanFacts.Builder spans = new SpanFacts.Builder();
+        private final List<SpanFacts> chunks = new ArrayList<>();
+        private final IntStream.Builder chunkStarts = IntStream.builder().add(0);
+        private int traceCount;
+        private int chunkStart;
+
+        void add(TraceTable table) {
+            table.readAhead(TableFacts.COLUMNS);
+            FactBuilder builder = new FactBuilder(table, traces, spans);
+            for (int trace = 0; trace < table.traceCount(); trace++) {
+                builder.add(trace);
+                traceCount++;
+                if (spans.counts.rows() >= CHUNK_SPANS) {
+                    endChunk();
+                }
+            }
+            TraceOutcomes.offer(table, builder.outcomes);
+        }
+
+        private void endChunk() {
+            chunks.add(spans.build());
+            chunkStarts.add(traceCount);
+            chunkStart = traceCount;
+        }
+
+        TableFacts build() {
+            if (chunkStart < traceCount) {
+                endChunk();
+            }
+            return new TableFacts(traces.build(), chunkStarts.build().toArray(), chunks);
+        }
+    }
+
+    private FactBuilder(TraceTable table, TraceFacts.Builder traces, SpanFacts.Builder spans) {
         this.table = table;
+        this.traces = traces;
+        this.spans = spans;
         firstSpan = table.traceSpanStart();
         parents = CallParents.of(table);
         ids = table.numbers(NumberField.SPAN_ID);
@@ -153,9 +194,7 @@ final class FactBuilder {
         for (int span = 0; span < table.spanCount(); span++) {
             rowsBefore[span + 1] = rowsBefore[span] + (isLogged.test(span) ? 0 : 1);
         }
-        // Register all span types first, so that each has the same number in "traces" as in
-        // "types".
-        types.all().forEach(traces::numberOf);
+        typeNumbers = types.all().stream().mapToInt(traces::numberOf).toArray();
         selfTimes = new SelfTimes(table, types);
         background = new Background(table);
         sentNames = table.strings(StringField.SPAN_NAME);
@@ -172,18 +211,8 @@ final class FactBuilder {
                         && 2 * withErrors.length >= table.traceCount();
     }
 
-    TableFacts make() {
-        List<SpanFacts> chunks = new ArrayList<>();
-        IntStream.Builder chunkStarts = IntStream.builder().add(0);
-        for (int trace = 0; trace < table.traceCount(); trace++) {
-            add(trace);
-            if (spans.counts.rows() >= CHUNK_SPANS || trace == table.traceCount() - 1) {
-                chunks.add(spans.build());
-                chunkStarts.add(trace + 1);
-            }
-        }
-        TraceOutcomes.offer(table, outcomes);
-        return new TableFacts(traces.build(), chunkStarts.build().toArray(), chunks);
+    private int typeNumberOf(int span) {
+        return typeNumbers[types.numberOf(span)];
     }
 
     private boolean hasErrors(int trace) {
@@ -223,8 +252,8 @@ final class FactBuilder {
         int name = spanCount > 1 ? namingSpan(trace, top) : -1;
         traces.add(
                 table.traceId(trace),
-                from < to ? types.numberOf(top) : traces.numberOf(NO_SPAN),
-                name < 0 ? -1 : types.numberOf(name),
+                from < to ? typeNumberOf(top) : traces.numberOf(NO_SPAN),
+                name < 0 ? -1 : typeNumberOf(name),
                 spanCount,
                 ofTop == null ? Outcome.NO_ERRORS : ofTop.outcome(),
                 isBackground || spanCount == 0);
@@ -434,7 +463,7 @@ final class FactBuilder {
             boolean timesQueue = kind == SpanKind.PRODUCER || kind == SpanKind.CONSUMER;
             spans.counts
                     .addRow()
-                    .set(SpanFacts.TYPE, types.numberOf(span))
+                    .set(SpanFacts.TYPE, typeNumberOf(span))
                     .set(
                             SpanFacts.SECOND,
                             Longs.constrainToRange(

@@ -90,7 +90,7 @@ public final class FactsPart implements IndexPart {
             private final CountTable sums = new CountTable(CountSpec.ofAllTimes());
             private final SeriesList routes =
                     new SeriesList(RouteSeries.STEP_SECONDS, RouteSeries.MAX_CELLS);
-            private TableFacts current;
+            private FactBuilder.Output facts = new FactBuilder.Output();
 
             @Override
             public boolean seesLogRecords() {
@@ -98,19 +98,20 @@ public final class FactsPart implements IndexPart {
             }
 
             @Override
-            public void add(int rowGroup, TraceTable table) {
-                current = TableFacts.of(table);
-                FactSums.add(current, sums);
+            public void addSlice(TraceTable slice) {
+                facts.add(slice);
             }
 
             @Override
             public void endRowGroup(IndexWriter out) throws IOException {
+                TableFacts current = facts.build();
+                facts = new FactBuilder.Output();
+                FactSums.add(current, sums);
                 out.pageBeyondLimit(ROWS, StoredFacts.write(current, out));
                 PageOutput errors = new PageOutput();
                 current.traces().withErrors().write(errors);
                 out.pageBeyondLimit(ERRORS, errors.toByteArray());
                 routes.add(RouteSeries.of(current));
-                current = null;
             }
 
             @Override

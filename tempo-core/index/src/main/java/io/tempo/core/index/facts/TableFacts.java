@@ -58,8 +58,9 @@ public final class TableFacts implements RowGroupFacts {
      * @throws UncheckedIOException if a block cannot be read
      */
     public static TableFacts of(TraceTable table) {
-        table.readAhead(COLUMNS);
-        return new FactBuilder(table).make();
+        FactBuilder.Output facts = new FactBuilder.Output();
+        facts.add(table);
+        return facts.build();
     }
 
     /**

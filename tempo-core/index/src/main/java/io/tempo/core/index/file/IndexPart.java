@@ -47,13 +47,33 @@ public interface IndexPart {
         merge(blocks, out, memoryBytes);
     }
 
-    /** Passes a row group to builders. Each attribute is decoded once, and released afterwards. */
-    static void addRowGroup(List<Builder> builders, int rowGroup, TraceTable table, IndexWriter out)
+    /**
+     * Passes a row group to builders: first in slices, then whole, then one attribute at a time.
+     *
+     * @param sliceSpans a slice ends with the trace that reaches this number; the last one has up
+     *     to twice as many
+     */
+    static void addRowGroup(
+            List<Builder> builders, int rowGroup, TraceTable table, int sliceSpans, IndexWriter out)
             throws IOException {
         TraceTable spans = TableWithoutLogs.of(table);
-        // Any order works. The rows come first since they judge traces anyway, and the table
-        // keeps their outcomes for the others.
-        for (Builder builder : builders.reversed()) {
+        int[] firstSpan = table.traceSpanStart();
+        for (int from = 0, to = 0; from < table.traceCount(); from = to) {
+            boolean isLast = table.spanCount() - firstSpan[from] < 2L * sliceSpans;
+            while (to < table.traceCount()
+                    && (isLast || firstSpan[to] - firstSpan[from] < sliceSpans)) {
+                to++;
+            }
+            boolean isWhole = to - from == table.traceCount();
+            TraceTable slice = isWhole ? table : table.part(from, to);
+            TraceTable visible = isWhole ? spans : TableWithoutLogs.of(slice);
+            // Any order works. The facts come first since they judge traces anyway, and the slice
+            // keeps their outcomes for the rollup.
+            for (Builder builder : builders.reversed()) {
+                builder.addSlice(builder.seesLogRecords() ? slice : visible);
+            }
+        }
+        for (Builder builder : builders) {
             builder.add(rowGroup, builder.seesLogRecords() ? table : spans);
         }
         spans.releaseIntrinsics();
@@ -92,8 +112,14 @@ public interface IndexPart {
             return false;
         }
 
-        /** Begins a row group. They come in order, and all builders share the table. */
-        void add(int rowGroup, TraceTable table) throws IOException;
+        /**
+         * Adds the next traces of a row group, before {@link #add}. A part that reads many columns
+         * at once takes its spans from here, so that its memory does not grow with the row group.
+         */
+        default void addSlice(TraceTable slice) throws IOException {}
+
+        /** Adds a whole row group. They come in order, and all builders share the table. */
+        default void add(int rowGroup, TraceTable table) throws IOException {}
 
         /** Adds an attribute of that row group. The entries are valid only during the call. */
         default void addAttribute(

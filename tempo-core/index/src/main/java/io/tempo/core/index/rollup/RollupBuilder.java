@@ -82,7 +82,7 @@ final class RollupBuilder implements IndexPart.Builder {
     }
 
     @Override
-    public void add(int rowGroup, TraceTable table) throws IOException {
+    public void addSlice(TraceTable table) throws IOException {
         leftOut = leftOut || !timeline.add(table);
         for (RollupView view : RollupView.values()) {
             if (leftOut || (views.containsKey(view) && !views.get(view).add(table))) {

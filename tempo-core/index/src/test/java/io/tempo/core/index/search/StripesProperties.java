@@ -132,7 +132,7 @@ final class StripesProperties {
         ValuesBuilder builder = new ValuesBuilder(block, MEMORY, 1);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         IndexWriter writer = new IndexWriter(bytes, () -> false);
-        IndexPart.addRowGroup(List.of(builder), 0, block.table(0), writer);
+        IndexPart.addRowGroup(List.of(builder), 0, block.table(0), Integer.MAX_VALUE, writer);
         builder.write(writer);
         writer.finish(List.of(member(0)));
         return open(bytes);

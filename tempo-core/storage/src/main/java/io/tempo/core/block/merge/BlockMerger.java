@@ -53,6 +53,7 @@ public final class BlockMerger {
     /** Enough for row groups of the usual size. */
     public static final long DEFAULT_MEMORY_BYTES = 192 << 20;
 
+    /** For all inputs together. */
     private static final int MAX_READ_AHEAD_BYTES = 8 << 20;
 
     private final BlockSpec spec;
@@ -171,7 +172,7 @@ public final class BlockMerger {
 
     private void write(MergePlan plan, long memoryBytes) throws IOException {
         List<RowSource> sources = new ArrayList<>();
-        long readAhead = Math.min(MAX_READ_AHEAD_BYTES, memoryBytes / 4 / plan.ranges.size());
+        long readAhead = Math.min(MAX_READ_AHEAD_BYTES, memoryBytes / 4) / plan.ranges.size();
         // The rest of the grant is left to others.
         long needed = plan.memoryBytes + readAhead * plan.ranges.size();
         var _ = memory.applyAsLong(Math.min(memoryBytes, needed));
