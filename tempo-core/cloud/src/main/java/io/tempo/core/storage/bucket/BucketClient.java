@@ -20,6 +20,12 @@ import java.util.concurrent.ThreadLocalRandom;
  */
 final class BucketClient implements AutoCloseable {
 
+    private enum Mode {
+        WRITE,
+        READ,
+        HEDGED_READ
+    }
+
     /** A request that returns a result; {@code name} is the key with its prefix. */
     @FunctionalInterface
     interface Request<T> {
@@ -65,7 +71,7 @@ final class BucketClient implements AutoCloseable {
                 new OutageWatch(
                         bucket.url() + " at " + bucket.endpoint(), stall, System.nanoTime());
         this.probe = new BucketProbe(bucket, settings.prefix(), outage, stall);
-        this.reads = new WatchedReads(outage, probe, stall, metrics.hedged());
+        this.reads = new WatchedReads(outage, probe, stall, settings, metrics.hedged());
         this.failures = metrics.failures();
     }
 
@@ -86,13 +92,22 @@ final class BucketClient implements AutoCloseable {
 
     /** Sends a request that changes nothing, and so may run twice at a time. */
     <T> T read(String verb, String key, Request<T> request) throws IOException {
+        return read(verb, key, request, Mode.HEDGED_READ);
+    }
+
+    /** As {@link #read}, but not hedged, since a listing is slow by nature. */
+    <T> T list(String prefix, Request<T> request) throws IOException {
+        return read("list", prefix, request, Mode.READ);
+    }
+
+    private <T> T read(String verb, String key, Request<T> request, Mode mode) throws IOException {
         Optional<BucketException> refusal = outage.refusal();
         if (refusal.isPresent()) {
             failures.increment();
             probe.repeatWhileSilent();
             throw failure(verb, key, refusal.get(), 0);
         }
-        return send(verb, key, outage.isOn() ? Duration.ZERO : Bucket.READ_LIMIT, request, true);
+        return send(verb, key, outage.isOn() ? Duration.ZERO : Bucket.READ_LIMIT, request, mode);
     }
 
     void write(String verb, String key, Write write) throws IOException {
@@ -138,17 +153,21 @@ final class BucketClient implements AutoCloseable {
      * @param limit after which no further attempt begins
      */
     <T> T send(String verb, String key, Duration limit, Request<T> request) throws IOException {
-        return send(verb, key, limit, request, false);
+        return send(verb, key, limit, request, Mode.WRITE);
     }
 
-    private <T> T send(String verb, String key, Duration limit, Request<T> request, boolean isRead)
+    private <T> T send(String verb, String key, Duration limit, Request<T> request, Mode mode)
             throws IOException {
         long began = System.nanoTime();
         for (int attempt = 1; ; attempt++) {
             long sent = System.nanoTime();
             try {
-                if (isRead) {
-                    T answer = reads.send(began, () -> request.send(bucket, name(key)));
+                if (mode != Mode.WRITE) {
+                    T answer =
+                            reads.send(
+                                    began,
+                                    mode == Mode.HEDGED_READ,
+                                    () -> request.send(bucket, name(key)));
                     outage.answered(sent, System.nanoTime());
                     return answer;
                 }
@@ -167,7 +186,8 @@ final class BucketClient implements AutoCloseable {
                     pause += longest / 2;
                     attempts = Math.max(attempts, THROTTLED_ATTEMPTS);
                 }
-                boolean isRefused = isRead && e.kind().isRetried() && outage.refusal().isPresent();
+                boolean isRefused =
+                        mode != Mode.WRITE && e.kind().isRetried() && outage.refusal().isPresent();
                 if (!e.kind().isRetried()
                         || isRefused
                         || attempt >= attempts

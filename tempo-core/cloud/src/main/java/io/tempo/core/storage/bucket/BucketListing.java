@@ -144,7 +144,7 @@ final class BucketListing {
 
     private Page page(String prefix, Listing listing) throws IOException {
         try {
-            return client.read("list", prefix, (bucket, _) -> bucket.list(listing));
+            return client.list(prefix, (bucket, _) -> bucket.list(listing));
         } catch (NoSuchObjectException e) {
             throw new IOException(client.cannot("list", prefix) + ": no such bucket", e.getCause());
         }

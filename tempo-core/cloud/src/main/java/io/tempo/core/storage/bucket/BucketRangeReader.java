@@ -11,13 +11,11 @@ import java.nio.ByteBuffer;
 final class BucketRangeReader implements RangeReader {
 
     private final BucketClient client;
-    private final HedgedReads hedged;
     private final String key;
     private final long size;
 
-    BucketRangeReader(BucketClient client, HedgedReads hedged, String key, long size) {
+    BucketRangeReader(BucketClient client, String key, long size) {
         this.client = client;
-        this.hedged = hedged;
         this.key = key;
         this.size = size;
     }
@@ -36,7 +34,7 @@ final class BucketRangeReader implements RangeReader {
             return ByteBuffer.allocate(0);
         }
         BucketClient.Request<byte[]> range = (bucket, name) -> bucket.get(name, offset, length);
-        byte[] bytes = hedged.read(() -> client.read("read", key, range));
+        byte[] bytes = client.read("read", key, range);
         if (bytes.length < length) {
             throw new EOFException(Ranges.beyond(key, offset, length, offset + bytes.length));
         }

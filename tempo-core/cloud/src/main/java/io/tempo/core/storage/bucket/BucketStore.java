@@ -51,7 +51,6 @@ public abstract class BucketStore implements ObjectStore {
     private final BucketSettings settings;
     private final BucketClient client;
     private final BucketListing listing;
-    private final HedgedReads hedged;
 
     /**
      * Makes a store without sending a request.
@@ -63,7 +62,6 @@ public abstract class BucketStore implements ObjectStore {
         this.settings = settings;
         this.client = new BucketClient(bucket, settings, metrics, Bucket.STALL);
         this.listing = new BucketListing(client, settings.listConcurrency());
-        this.hedged = new HedgedReads(settings.hedgeAt(), settings.hedgeUpTo(), metrics.hedged());
     }
 
     /**
@@ -135,7 +133,7 @@ public abstract class BucketStore implements ObjectStore {
     @Override
     public final VersionedObject getVersioned(String key) throws IOException {
         ObjectKeys.check(key);
-        return hedged.read(() -> client.read("read", key, Bucket::get));
+        return client.read("read", key, Bucket::get);
     }
 
     @Override
@@ -145,7 +143,7 @@ public abstract class BucketStore implements ObjectStore {
 
     @Override
     public final RangeReader open(String key, long size) {
-        return new BucketRangeReader(client, hedged, ObjectKeys.check(key), size);
+        return new BucketRangeReader(client, ObjectKeys.check(key), size);
     }
 
     @Override
@@ -167,7 +165,7 @@ public abstract class BucketStore implements ObjectStore {
     @Override
     public final ObjectInfo stat(String key) throws IOException {
         ObjectKeys.check(key);
-        Bucket.Head head = hedged.read(() -> client.head(key));
+        Bucket.Head head = client.head(key);
         return new ObjectInfo(key, head.size(), head.modified());
     }
 

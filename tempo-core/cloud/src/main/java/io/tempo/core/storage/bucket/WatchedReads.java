@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
  * is as long as a query may take.
  *
  * <p>A read that stalls is sent again on a new connection. The first keeps running, since the
- * bucket may only be slow. Both are abandoned once the {@link OutageWatch} finds the bucket silent.
- * Thread-safe.
+ * bucket may only be slow. With {@code hedge_requests_at}, a slow read is also repeated at that
+ * interval. All are abandoned once the {@link OutageWatch} finds the bucket silent. Thread-safe.
  */
 final class WatchedReads {
 
@@ -32,7 +32,7 @@ final class WatchedReads {
             Executors.newCachedThreadPool(
                     Thread.ofPlatform().name("bucket-read-", 0).daemon().factory());
 
-    /** One request, which may be sent twice at a time. */
+    /** One request, which may be sent several times at once. */
     @FunctionalInterface
     interface Read<T> {
         T send() throws BucketException;
@@ -57,12 +57,25 @@ final class WatchedReads {
     private final OutageWatch outage;
     private final BucketProbe probe;
     private final long stallNanos;
+
+    /** {@link Long#MAX_VALUE} if reads are not hedged. */
+    private final long hedgeNanos;
+
+    private final int hedgeUpTo;
     private final Counter repeated;
 
-    WatchedReads(OutageWatch outage, BucketProbe probe, Duration stall, Counter repeated) {
+    WatchedReads(
+            OutageWatch outage,
+            BucketProbe probe,
+            Duration stall,
+            BucketSettings settings,
+            Counter repeated) {
         this.outage = outage;
         this.probe = probe;
         this.stallNanos = stall.toNanos();
+        this.hedgeNanos =
+                settings.hedgeAt().isZero() ? Long.MAX_VALUE : settings.hedgeAt().toNanos();
+        this.hedgeUpTo = settings.hedgeUpTo();
         this.repeated = repeated;
     }
 
@@ -72,22 +85,30 @@ final class WatchedReads {
      * @param began {@link System#nanoTime} before the read's first attempt
      * @throws BucketException also if this thread is interrupted, whose flag then stays set
      */
-    <T> T send(long began, Read<T> read) throws BucketException {
+    <T> T send(long began, boolean isHedged, Read<T> read) throws BucketException {
         ReadProgress progress = new ReadProgress(outage, System.nanoTime());
         BlockingQueue<Outcome<T>> outcomes = new LinkedBlockingQueue<>();
         List<Future<?>> requests = new ArrayList<>(2);
         try {
             requests.add(start(read, progress, outcomes));
+            long sent = System.nanoTime();
             for (int failed = 0; ; ) {
                 long polled = System.nanoTime();
-                Outcome<T> outcome = outcomes.poll(stallNanos / 10, TimeUnit.NANOSECONDS);
+                long untilHedge =
+                        isHedged && requests.size() < hedgeUpTo
+                                ? hedgeNanos - (polled - sent)
+                                : Long.MAX_VALUE;
+                Outcome<T> outcome =
+                        outcomes.poll(Math.min(untilHedge, stallNanos / 10), TimeUnit.NANOSECONDS);
                 if (outcome != null) {
                     if (!outcome.isTransient() || ++failed == requests.size()) {
                         return outcome.get();
                     }
                 } else if (System.nanoTime() - polled > stallNanos) {
                     outage.resumed(System.nanoTime());
-                } else if (isStalled(began, progress) && requests.size() == 1) {
+                } else if ((isStalled(began, progress) && requests.size() == 1)
+                        || untilHedge <= stallNanos / 10) {
+                    sent = System.nanoTime();
                     repeated.increment();
                     requests.add(start(read, progress, outcomes));
                 }
