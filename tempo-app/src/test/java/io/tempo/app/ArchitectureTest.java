@@ -305,10 +305,10 @@ class ArchitectureTest {
                 AzureConnection BackendWorker BucketAddresses BucketOutput BucketProbe CatalogCache
                 ClockSteps Concurrently ConfigurationCheck
                 CredentialSource DemoTraffic DistributorGroup Fetcher FileConversion Forwarder
-                Forwarders FrontendPullers GrpcReceiver HedgedReads HostLookup IncidentAlerts IndexReads
+                Forwarders FrontendPullers GrpcReceiver HostLookup IncidentAlerts IndexReads
                 IngestThreads JobPuller JwtVerifier KafkaBacklog KafkaConnection KafkaLiveStore
                 KafkaReceiver Launcher LiveStoreServer LoadGenerator LocalWorkers LogPacing
-                MetricsGenerator OtlpExporter PartitionOwners PeerLink PeerParts PeerServer
+                MetricsGenerator OtlpExporter PeerLink PeerParts PeerServer
                 PeriodicTask PieceWriter PushBatches QueryApi QueueSender RedactionApi RenewingClient ScrapePage
                 Server ServerTracesById SpanLogThread SpanTap TaskQueue TemporaryFolder TraceRouter
                 UdpReceiver WatchedReads

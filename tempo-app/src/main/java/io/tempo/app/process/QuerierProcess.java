@@ -22,7 +22,7 @@ final class QuerierProcess implements Composition {
     public void start(Shell shell) throws IOException {
         Config config = shell.config();
         PartitionOwners owners =
-                shell.serving("partition-ring", new PartitionOwners(config.ingest().kafka()));
+                shell.serving("partition-ring", new PartitionOwners(config.ingest().kafka(), shell.metrics()));
         LiveStoreClient liveStores =
                 shell.serving(
                         "live-store-client",
@@ -47,7 +47,7 @@ final class QuerierProcess implements Composition {
                         queriers.scans(),
                         queriers.waitingScans(),
                         config.server().gracefulShutdownTimeout(),
-                        queriers.runner());
+                        queriers.runner(), shell.metrics());
         shell.intake("querier", pullers, pullers::unreadyReason);
     }
 }

@@ -34,7 +34,7 @@ final class QueryFrontendProcess implements Composition {
         BlockList blocks = new BlockList(shell.clock());
         StoredBlocks.poll(shell, store, blocks, true, () -> false);
         PartitionOwners owners =
-                shell.serving("partition-ring", new PartitionOwners(config.ingest().kafka()));
+                shell.serving("partition-ring", new PartitionOwners(config.ingest().kafka(), shell.metrics()));
         FrontendMetrics metrics = new FrontendMetrics(shell.metrics());
         JobQueue queue = new JobQueue(config.queryFrontend().maxOutstandingPerTenant(), metrics);
         shell.grpc(

@@ -2,10 +2,12 @@ package io.tempo.querier.remote;
 
 import com.linecorp.armeria.client.Endpoint;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.BackoffConfig;
 import io.tempo.core.config.QuerierConfig;
 import io.tempo.core.server.GrpcChannels;
+import io.tempo.core.tasks.PeriodicTask;
 import io.tempo.querier.job.JobRunner;
 
 import org.slf4j.Logger;
@@ -46,7 +48,7 @@ public final class FrontendPullers implements AutoCloseable {
     private final ExecutorService drains = Executors.newVirtualThreadPerTaskExecutor();
     private final Set<String> unresolvable = new HashSet<>();
     private final Map<Endpoint, JobPuller> pullers = new ConcurrentHashMap<>();
-    private final Thread refresher;
+    private final PeriodicTask refresher;
 
     /**
      * What a querier is set to do.
@@ -74,14 +76,16 @@ public final class FrontendPullers implements AutoCloseable {
             BackoffConfig backoff) {}
 
     FrontendPullers(
-            Settings settings, FrontendResolver resolver, GrpcChannels channels, JobRunner runner) {
+            Settings settings, FrontendResolver resolver, GrpcChannels channels, JobRunner runner, MeterRegistry metrics) {
         this.settings = settings;
         this.resolver = resolver;
         this.channels = channels;
         this.runner = runner;
         var threads = Thread.ofPlatform().daemon().name("querier-", 0).factory();
         this.workers = Executors.newCachedThreadPool(threads);
-        this.refresher = Thread.ofVirtual().name("frontend-discovery").start(this::keepCurrent);
+        this.refresher = new PeriodicTask("frontend-discovery", "finding query-frontends failed", metrics, this::refresh);
+ refresher.start(settings.lookupInterval());
+ refresher.wake();
     }
 
     /**
@@ -99,7 +103,7 @@ public final class FrontendPullers implements AutoCloseable {
             int scans,
             int waitingScans,
             Duration drainTime,
-            JobRunner runner)
+            JobRunner runner, MeterRegistry metrics)
             throws IOException {
         QuerierConfig.FrontendWorker worker = config.frontendWorker();
         List<String> addresses = DnsResolver.configured(worker);
@@ -122,7 +126,7 @@ public final class FrontendPullers implements AutoCloseable {
                         "querier.frontend_worker.grpc_client_config",
                         worker.grpcClientConfig(),
                         token);
-        return new FrontendPullers(settings, new DnsResolver(), channels, runner);
+        return new FrontendPullers(settings, new DnsResolver(), channels, runner, metrics);
     }
 
     private static String hostName() {
@@ -142,17 +146,6 @@ public final class FrontendPullers implements AutoCloseable {
                 "no query-frontend of "
                         + String.join(", ", settings.addresses())
                         + (pullers.isEmpty() ? " was found" : " is connected"));
-    }
-
-    private void keepCurrent() {
-        try {
-            while (true) {
-                refresh();
-                TimeUnit.NANOSECONDS.sleep(settings.lookupInterval().toNanos());
-            }
-        } catch (InterruptedException closing) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     private void refresh() {
@@ -235,8 +228,7 @@ public final class FrontendPullers implements AutoCloseable {
     /** Takes no further jobs, and waits for those under way, in the drain time. */
     @Override
     public void close() throws InterruptedException {
-        refresher.interrupt();
-        refresher.join();
+        refresher.close();
         new ArrayList<>(pullers.values()).forEach(this::drain);
         drains.close();
         pullers.clear();

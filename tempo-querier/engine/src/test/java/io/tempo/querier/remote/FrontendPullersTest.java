@@ -7,6 +7,7 @@ import com.linecorp.armeria.client.Endpoint;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.auth.InternalToken;
 import io.tempo.core.config.GrpcClientConfig;
 import io.tempo.core.config.QuerierConfig;
@@ -96,7 +97,7 @@ final class FrontendPullersTest {
                                 config.backoffConfig()),
                         this::resolve,
                         GrpcChannels.of("test", config),
-                        runner);
+                        runner, new SimpleMeterRegistry());
         open.add(pullers);
         return pullers;
     }
@@ -309,7 +310,7 @@ final class FrontendPullersTest {
                                 "querier: {frontend_worker: {frontend_address: %s}}"
                                         .formatted(address))
                         .querier();
-        FrontendPullers.open(InternalToken.NONE, config, 0, 0, LONG, TestQueriers.of(first.store));
+        FrontendPullers.open(InternalToken.NONE, config, 0, 0, LONG, TestQueriers.of(first.store), new SimpleMeterRegistry());
     }
 
     @Test

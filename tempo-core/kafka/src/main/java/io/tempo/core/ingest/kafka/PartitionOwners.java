@@ -1,9 +1,11 @@
 package io.tempo.core.ingest.kafka;
 
+import io.micrometer.core.instrument.MeterRegistry;
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.ingest.kafka.client.KafkaClientSettings;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
 import io.tempo.core.retry.Backoff;
+import io.tempo.core.tasks.PeriodicTask;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TopicDescription;
@@ -20,8 +22,6 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Knows which live-stores have which partitions of the span log: asks Kafka again and again for the
@@ -40,11 +40,13 @@ public final class PartitionOwners implements AutoCloseable {
     private final KafkaClients clients;
     private final IngestConfig.Kafka kafka;
     private final Map<String, Object> settings;
-    private final Thread refresher;
-    private final ReentrantLock lock = new ReentrantLock();
-    private final Condition doubt = lock.newCondition();
-    private boolean doubtful;
-    private boolean closed;
+    private final PeriodicTask refresher;
+    private final Backoff backoff = new Backoff(INTERVAL, LONGEST_BACKOFF);
+
+    /** Null after a failure. */
+    private volatile AdminSession session;
+
+    private Duration pause = Duration.ZERO;
     private volatile PartitionOwnership ownership = PartitionOwnership.UNKNOWN;
     private volatile String problem = "Kafka has not been queried yet";
 
@@ -56,17 +58,18 @@ public final class PartitionOwners implements AutoCloseable {
      *
      * @throws IllegalArgumentException as {@link KafkaClientSettings#of} and {@link ConsumerGroups}
      */
-    public PartitionOwners(IngestConfig.Kafka kafka) {
-        this(KafkaClients.REAL, kafka);
+    public PartitionOwners(IngestConfig.Kafka kafka, MeterRegistry metrics) {
+        this(KafkaClients.REAL, kafka, metrics);
     }
 
     /** The same with other clients. */
-    public PartitionOwners(KafkaClients clients, IngestConfig.Kafka kafka) {
+    public PartitionOwners(KafkaClients clients, IngestConfig.Kafka kafka, MeterRegistry metrics) {
         this.clients = clients;
         this.kafka = kafka;
         this.settings = KafkaClientSettings.admin(kafka, ANSWER_TIME);
         ConsumerGroups.isLiveStores(kafka, ""); // complains now, not in the background
-        this.refresher = Thread.ofVirtual().name("partition-owners").start(this::keepCurrent);
+        this.refresher = new PeriodicTask("partition-owners", "finding the live-stores failed", metrics, this::refreshOrBackOff);
+        refresher.start(() -> pause);
     }
 
     /** What was found out last. */
@@ -89,58 +92,36 @@ public final class PartitionOwners implements AutoCloseable {
 
     /** What is known has turned out to be wrong: asks again soon. */
     public void refreshSoon() {
-        lock.lock();
-        try {
-            doubtful = true;
-            doubt.signalAll();
-        } finally {
-            lock.unlock();
+        if (problem == null) {
+            refresher.wake();
         }
     }
 
-    private void keepCurrent() {
-        Backoff backoff = new Backoff(INTERVAL, LONGEST_BACKOFF);
+    private void refreshOrBackOff() {
         try {
-            while (!isClosed()) {
-                try (AdminSession session = new AdminSession(clients, settings)) {
-                    while (!isClosed()) {
-                        refresh(session.admin());
-                        backoff.succeeded();
-                        pause(INTERVAL, true);
-                    }
-                } catch (ExecutionException | KafkaException e) {
-                    problem(e.getCause() == null ? e : e.getCause());
-                } catch (TimeoutException e) {
-                    problem(clients.explainTimeout(settings));
-                }
-                pause(backoff.failed(Instant.now()), false);
+            if (session == null) {
+                session = new AdminSession(clients, settings);
             }
+            refresh(session.admin());
+            backoff.succeeded();
+            pause = INTERVAL.minus(SHORTEST_INTERVAL);
+            Thread.sleep(SHORTEST_INTERVAL); // however often queries ask for a refresh
+            return;
+        } catch (ExecutionException | KafkaException e) {
+            problem(e.getCause() == null ? e : e.getCause());
+        } catch (TimeoutException e) {
+            problem(clients.explainTimeout(settings));
         } catch (InterruptedException closing) {
-            Thread.currentThread().interrupt();
+            return;
         }
+        disconnect();
+        pause = backoff.failed(Instant.now());
     }
 
-    private boolean isClosed() {
-        lock.lock();
-        try {
-            return closed;
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    /** Waits for its time, or for doubts; but Kafka is not asked more often than it should be. */
-    private void pause(Duration time, boolean untilDoubtful) throws InterruptedException {
-        lock.lock();
-        try {
-            doubt.awaitNanos(closed ? 0 : SHORTEST_INTERVAL.toNanos());
-            long left = time.minus(SHORTEST_INTERVAL).toNanos();
-            while (left > 0 && !closed && !(untilDoubtful && doubtful)) {
-                left = doubt.awaitNanos(left);
-            }
-            doubtful = false;
-        } finally {
-            lock.unlock();
+    private void disconnect() {
+        if (session != null) {
+            session.close();
+            session = null;
         }
     }
 
@@ -175,15 +156,8 @@ public final class PartitionOwners implements AutoCloseable {
     }
 
     @Override
-    public void close() throws InterruptedException {
-        lock.lock();
-        try {
-            closed = true;
-            doubt.signalAll();
-        } finally {
-            lock.unlock();
-        }
-        refresher.interrupt();
-        refresher.join();
+    public void close() {
+        refresher.close();
+        disconnect();
     }
 }

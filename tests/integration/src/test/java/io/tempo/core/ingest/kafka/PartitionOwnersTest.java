@@ -3,6 +3,7 @@ package io.tempo.core.ingest.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.testing.KafkaBroker;
@@ -146,7 +147,7 @@ class PartitionOwnersTest {
 
     @Test
     void nothingIsKnownUntilThereIsATopic() throws Exception {
-        try (PartitionOwners owners = new PartitionOwners(broker, kafka())) {
+        try (PartitionOwners owners = new PartitionOwners(broker, kafka(), new SimpleMeterRegistry())) {
             assertThat(owners.ownership().partitions()).isEmpty();
             assertThat(owners.ownership().of(3)).isEmpty();
             assertThat(owners.unreadyReason().orElseThrow()).contains(topic, broker.address());
@@ -166,7 +167,7 @@ class PartitionOwnersTest {
         liveStore(a, "live-store-zone-a");
         new Member("live-store-like", "somebody", "x");
         new Member("block-builder", member("live-store-9", "").clientId(), "y");
-        try (PartitionOwners owners = new PartitionOwners(broker, kafka())) {
+        try (PartitionOwners owners = new PartitionOwners(broker, kafka(), new SimpleMeterRegistry())) {
             await(owners, eachHas(a, b));
             await(owners, o -> owners.unreadyReason().isEmpty());
         }
@@ -179,7 +180,7 @@ class PartitionOwnersTest {
         liveStore(member("live-store-1", ""), "live-store");
         liveStore(a, "recent-live-store");
         try (PartitionOwners owners =
-                new PartitionOwners(broker, kafka("consumer_group: recent"))) {
+                new PartitionOwners(broker, kafka("consumer_group: recent"), new SimpleMeterRegistry())) {
             await(owners, eachHas(a));
         }
     }
@@ -201,7 +202,7 @@ class PartitionOwnersTest {
                         kafkaAt(
                                 broker.saslAddress(),
                                 "sasl_username: " + KafkaBroker.SASL_USER,
-                                "sasl_password: '" + KafkaBroker.SASL_PASSWORD + "'"))) {
+                                "sasl_password: '" + KafkaBroker.SASL_PASSWORD + "'"), new SimpleMeterRegistry())) {
             await(owners, eachHas(a));
             await(owners, o -> owners.unreadyReason().isEmpty());
         }
@@ -213,7 +214,7 @@ class PartitionOwnersTest {
         LiveStoreMember first = member("live-store-0", "");
         LiveStoreMember second = member("live-store-1", "");
         liveStore(first, "live-store");
-        try (PartitionOwners owners = new PartitionOwners(broker, kafka())) {
+        try (PartitionOwners owners = new PartitionOwners(broker, kafka(), new SimpleMeterRegistry())) {
             await(owners, eachHas(first));
             liveStore(second, "live-store");
             await(
@@ -233,7 +234,7 @@ class PartitionOwnersTest {
         createTopic();
         LiveStoreMember a = member("live-store-0", "");
         liveStore(a, "live-store");
-        try (PartitionOwners owners = new PartitionOwners(broker, kafka())) {
+        try (PartitionOwners owners = new PartitionOwners(broker, kafka(), new SimpleMeterRegistry())) {
             await(owners, eachHas(a));
             broker.answerWithin(Duration.ofMillis(200));
             broker.kill();
