@@ -19,10 +19,6 @@ import io.tempo.core.server.RequestException;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
-import java.io.Reader;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 
 /**
  * Reads JSON as a stream of tokens down to the spans, and each span as a tree whose fields are read
@@ -34,12 +30,11 @@ final class JsonFields extends FieldReader {
     /** Deep enough for the nested attribute values of OTLP. */
     private static final int MAX_NESTING = 160;
 
-    private static final byte[] UTF8_BOM = {(byte) 0xEF, (byte) 0xBB, (byte) 0xBF};
-
     private static final ObjectMapper MAPPER =
             new ObjectMapper(
                     JsonFactory.builder()
-                            .configure(JsonFactory.Feature.INTERN_FIELD_NAMES, false)
+                            // Jackson then decodes with a Reader, which replaces invalid bytes.
+                            .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
                             .streamReadConstraints(
                                     StreamReadConstraints.builder()
                                             .maxNestingDepth(MAX_NESTING)
@@ -58,11 +53,11 @@ final class JsonFields extends FieldReader {
     private JsonLocation treeStart;
 
     /**
-     * @param bytes UTF-8, or UTF-16 with a byte order mark; must support {@code mark}
+     * @param bytes UTF-8, or UTF-16 with a byte order mark
      */
     JsonFields(String format, InputStream bytes) throws IOException {
         super(format);
-        parser = MAPPER.createParser(text(bytes));
+        parser = MAPPER.createParser(bytes);
         counting =
                 new JsonParserDelegate(parser) {
                     @Override
@@ -73,18 +68,6 @@ final class JsonFields extends FieldReader {
                         return super.nextToken();
                     }
                 };
-    }
-
-    /** Decodes here, because Jackson would refuse the whole text for one invalid byte. */
-    private static Reader text(InputStream bytes) throws IOException {
-        bytes.mark(UTF8_BOM.length);
-        byte[] start = bytes.readNBytes(UTF8_BOM.length);
-        if (!Arrays.equals(start, UTF8_BOM)) {
-            bytes.reset();
-        }
-        boolean utf16 = start.length > 0 && (start[0] & 0xFE) == 0xFE;
-        return new InputStreamReader(
-                bytes, utf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
     }
 
     JsonParser parser() {

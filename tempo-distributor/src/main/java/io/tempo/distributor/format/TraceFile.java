@@ -137,7 +137,7 @@ public final class TraceFile {
             protobuf(in);
         } else if (LoggedRecords.isLog(start)) {
             LoggedRecords log = new LoggedRecords(in);
-            json(new JsonFields("JSON", buffered(log)));
+            json(new JsonFields("JSON", log));
             if (log.skippedLines() > 0) {
                 warnings.add("read as a log; lines without spans: " + log.skippedLines());
             }

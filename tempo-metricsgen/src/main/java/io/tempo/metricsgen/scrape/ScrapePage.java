@@ -9,6 +9,7 @@ import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 
+import io.tempo.core.server.FastGzip;
 import io.tempo.metricsgen.series.ClassicNames;
 import io.tempo.metricsgen.series.SampleSink;
 
@@ -17,8 +18,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
-import java.util.zip.Deflater;
-import java.util.zip.GZIPOutputStream;
 
 /**
  * The response to a scrape: Prometheus' text format, OpenMetrics, which has exemplars, or protobuf,
@@ -115,7 +114,7 @@ public final class ScrapePage {
         PAGES.acquireUninterruptibly();
         try {
             OutputStream body = new ResponseStream(response);
-            try (OutputStream out = gzip ? new BufferedOutputStream(new FastGzip(body)) : body) {
+            try (OutputStream out = gzip ? new BufferedOutputStream(FastGzip.wrap(body)) : body) {
                 page.accept(out);
             }
             response.close();
@@ -136,14 +135,5 @@ public final class ScrapePage {
             }
         }
         return Format.TEXT;
-    }
-
-    /** Labels repeat so much that the fastest level compresses well. */
-    private static final class FastGzip extends GZIPOutputStream {
-
-        FastGzip(OutputStream out) throws IOException {
-            super(out, 1 << 13);
-            def.setLevel(Deflater.BEST_SPEED);
-        }
     }
 }

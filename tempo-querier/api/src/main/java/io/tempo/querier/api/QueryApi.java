@@ -15,6 +15,7 @@ import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.json.Json;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.server.Access;
+import io.tempo.core.server.FastGzip;
 import io.tempo.core.server.OwnLengthLimit;
 import io.tempo.core.server.PlainText;
 import io.tempo.querier.api.request.ApiException;

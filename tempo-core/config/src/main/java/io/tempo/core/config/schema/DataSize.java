@@ -1,10 +1,14 @@
 package io.tempo.core.config.schema;
 
+import com.google.common.base.Ascii;
+import com.google.common.math.LongMath;
+
 import java.math.BigDecimal;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Amounts of data as people write them: {@code 50GiB}, {@code 1.5 TB}, {@code 200G}, or a number of
@@ -36,5 +40,34 @@ final class DataSize {
             throw new IllegalArgumentException("'" + text + "' is too large");
         }
         return bytes.longValue();
+    }
+
+    /**
+     * Parses a sum of binary units, such as {@code 63KiB1023B}.
+     *
+     * @throws IllegalArgumentException with the reason
+     */
+    static long parseBinary(String text) {
+        if (!text.matches("([0-9]{1,15}([KMGTP]i)?B){1,6}")) {
+            throw new IllegalArgumentException(
+                    "'%s' is not a size with a unit (B, KiB, MiB, GiB), such as 64KiB"
+                            .formatted(Ascii.truncate(text, 64, "…")));
+        }
+        return Stream.of(text.split("(?<=B)"))
+                .mapToLong(DataSize::parse)
+                .reduce(0, LongMath::saturatedAdd);
+    }
+
+    /** Writes a number of bytes as {@link #parseBinary} reads it. */
+    static String formatBinary(long bytes) {
+        StringBuilder text = new StringBuilder();
+        long rest = bytes;
+        for (int power = 5; power > 0; power--) {
+            if (rest >> (10 * power) > 0) {
+                text.append(rest >> (10 * power)).append(" KMGTP".charAt(power)).append("iB");
+                rest %= 1L << (10 * power);
+            }
+        }
+        return rest > 0 || text.isEmpty() ? text + (rest + "B") : text.toString();
     }
 }

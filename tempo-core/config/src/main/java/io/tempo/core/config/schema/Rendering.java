@@ -1,5 +1,8 @@
 package io.tempo.core.config.schema;
 
+import com.fasterxml.jackson.databind.node.TextNode;
+import com.google.common.base.Joiner;
+
 import io.tempo.core.model.GoDuration;
 import io.tempo.core.model.PrometheusDuration;
 
@@ -13,6 +16,9 @@ public final class Rendering {
 
     /** The user and password of a URL. Some services take their key as the user. */
     private static final Pattern URL_USER = Pattern.compile("^(\\s*\\w+://)[^/]*@");
+
+    /** Text that needs no quotes, also for readers of YAML 1.1. */
+    private static final Pattern PLAIN = Pattern.compile("(?!(?i:true|false|yes|no|on|off|y|n|null)$)[A-Za-z/][\\w/.:+%$^,-]*(?<!:)");
 
     private Rendering() {}
 
@@ -40,13 +46,7 @@ public final class Rendering {
     public static String defaultOf(SchemaNode.Leaf leaf) {
         return switch (leaf.defaultValue()) {
             case null -> "";
-            case List<?> items -> {
-                StringBuilder joined = new StringBuilder();
-                for (Object item : items) {
-                    joined.append(joined.isEmpty() ? "" : ",").append(item);
-                }
-                yield joined.toString();
-            }
+            case List<?> items -> Joiner.on(",").join(items);
             case Map<?, ?> entries -> "";
             case String text -> text;
             default -> scalar(leaf.type(), leaf.defaultValue());
@@ -128,11 +128,7 @@ public final class Rendering {
     private static void leaf(StringBuilder out, ValueType type, Object value, int indent) {
         switch (value) {
             case List<?> items when type == ValueType.CSV -> {
-                StringBuilder joined = new StringBuilder();
-                for (Object item : items) {
-                    joined.append(joined.isEmpty() ? "" : ",").append(item);
-                }
-                out.append(' ').append(quoted(joined.toString())).append('\n');
+                out.append(' ').append(quoted(Joiner.on(",").join(items))).append('\n');
             }
             case List<?> items -> {
                 out.append(items.isEmpty() ? " []\n" : "\n");
@@ -157,7 +153,7 @@ public final class Rendering {
         return switch (value) {
             case Duration d when type == ValueType.PROMDURATION -> PrometheusDuration.format(d);
             case Duration d -> GoDuration.format(d);
-            case Long n when type == ValueType.BYTESIZE -> ByteSize.format(n);
+            case Long n when type == ValueType.BYTESIZE -> DataSize.formatBinary(n);
             case Double d when type == ValueType.SCALAR -> Double.toString(d);
             case Double d -> decimal(d);
             case String s
@@ -179,50 +175,6 @@ public final class Rendering {
 
     /** Text, in quotes where YAML would otherwise take it for something else. */
     private static String quoted(String text) {
-        boolean plain = !text.isEmpty() && !looksTyped(text);
-        for (int i = 0; i < text.length() && plain; i++) {
-            char c = text.charAt(i);
-            boolean safe =
-                    c >= 'a' && c <= 'z'
-                            || c >= 'A' && c <= 'Z'
-                            || c >= '0' && c <= '9'
-                            || c == '_'
-                            || c == '/'
-                            || c == '.'
-                            || (i > 0 && "-:+%$^,".indexOf(c) >= 0);
-            plain = safe && !(c == ':' && i == text.length() - 1);
-        }
-        if (plain) {
-            return text;
-        }
-        StringBuilder out = new StringBuilder("\"");
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            switch (c) {
-                case '"' -> out.append("\\\"");
-                case '\\' -> out.append("\\\\");
-                case '\n' -> out.append("\\n");
-                case '\t' -> out.append("\\t");
-                default -> {
-                    if (c < ' ' || c == 0x7f) {
-                        out.append(String.format("\\x%02x", (int) c));
-                    } else {
-                        out.append(c);
-                    }
-                }
-            }
-        }
-        return out.append('"').toString();
-    }
-
-    private static boolean looksTyped(String text) {
-        char first = text.charAt(0);
-        if (first >= '0' && first <= '9' || first == '.' || first == '_') {
-            return true;
-        }
-        return switch (text.toLowerCase(java.util.Locale.ROOT)) {
-            case "true", "false", "yes", "no", "on", "off", "y", "n", "null" -> true;
-            default -> false;
-        };
+        return PLAIN.matcher(text).matches() ? text : TextNode.valueOf(text).toString().replace("\177", "\\x7f");
     }
 }

@@ -48,7 +48,7 @@ public final class Values {
             case STRING, SECRET -> string(type, node);
             case DURATION -> duration(type, node);
             case PROMDURATION -> parsed(type, node, PrometheusDuration::parse);
-            case BYTESIZE -> parsed(type, node, ByteSize::parse);
+            case BYTESIZE -> parsed(type, node, DataSize::parseBinary);
             case SIZE -> parsed(type, node, DataSize::parse);
             case TIME -> time(type, node);
             case CSV -> csv(string(type, node));

@@ -1,4 +1,4 @@
-package io.tempo.querier.api;
+package io.tempo.core.server;
 
 import com.linecorp.armeria.common.encoding.StreamEncoderFactory;
 
@@ -11,10 +11,10 @@ import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * Compresses large numeric responses with a fast level of gzip. That is three times as fast as the
- * default level, and its output is 10% larger. Thread-safe.
+ * Compresses large responses that repeat much with a fast level of gzip. That is three times as
+ * fast as the default level, and its output is 10% larger. Thread-safe.
  */
-final class FastGzip implements StreamEncoderFactory {
+public final class FastGzip implements StreamEncoderFactory {
 
     @Override
     public String encodingHeaderValue() {
@@ -24,15 +24,20 @@ final class FastGzip implements StreamEncoderFactory {
     @Override
     public OutputStream newEncoder(ByteBufOutputStream out) {
         try {
-            return new Fastest(out);
+            return wrap(out);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
+    /** Returns a stream that compresses into another, and closes it. */
+    public static OutputStream wrap(OutputStream out) throws IOException {
+        return new Fastest(out);
+    }
+
     private static final class Fastest extends GZIPOutputStream {
         Fastest(OutputStream out) throws IOException {
-            super(out, true); // each piece of the answer leaves at once
+            super(out, 1 << 13, true); // each piece of the answer leaves at once
             def.setLevel(Deflater.BEST_SPEED);
         }
     }
