@@ -3,6 +3,7 @@ package io.tempo.livestore;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanCopier;
 import io.tempo.core.columns.SpanTable;
+import io.tempo.core.columns.TraceIdTable;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.memory.MemoryRefusedException;
@@ -45,7 +46,7 @@ final class LiveSnapshot implements LivePart {
     /** What is computed from the columns; shared with the {@link #readable} copies. */
     private static final class Derived {
         WeakReference<SpanTable> table = new WeakReference<>(null);
-        volatile WeakReference<TraceIndex> index = new WeakReference<>(null);
+        volatile WeakReference<TraceIdTable> index = new WeakReference<>(null);
     }
 
     LiveSnapshot(
@@ -202,12 +203,12 @@ final class LiveSnapshot implements LivePart {
     public boolean contains(TraceId id) {
         SpanColumns columns = columns();
         // Who asks this asks for many traces.
-        TraceIndex made = derived.index.get();
+        TraceIdTable made = derived.index.get();
         if (made == null) {
-            made = new TraceIndex(columns);
+            made = TraceIdTable.of(columns);
             derived.index = new WeakReference<>(made);
         }
-        return made.find(id) >= 0;
+        return made.find(id.high(), id.low()) >= 0;
     }
 
     @Override
@@ -232,9 +233,9 @@ final class LiveSnapshot implements LivePart {
     }
 
     private int trace(SpanColumns columns, TraceId id) {
-        TraceIndex made = derived.index.get();
+        TraceIdTable made = derived.index.get();
         if (made != null) {
-            return made.find(id);
+            return made.find(id.high(), id.low());
         }
         long high = id.high();
         long low = id.low();

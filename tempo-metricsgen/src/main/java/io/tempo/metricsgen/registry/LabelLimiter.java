@@ -1,5 +1,6 @@
 package io.tempo.metricsgen.registry;
 
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.model.SeededHash;
 
 import java.util.Arrays;
@@ -18,10 +19,8 @@ final class LabelLimiter {
 
     private final int overflow;
 
-    /** Distinct pairs of name and value that have series; 0 is free, since no name is text 0. */
-    private long[] table = new long[8];
-
-    private int size;
+    /** Distinct pairs of name and value that have series. */
+    private HashIndex known = new HashIndex(0);
 
     /** By the number of a label's name. */
     private final Map<Integer, OfLabel> labels = new HashMap<>();
@@ -69,7 +68,7 @@ final class LabelLimiter {
         for (int p = 0; p < length; p += 2) {
             OfLabel label = labels.computeIfAbsent(pairs[p], name -> new OfLabel());
             label.wanted.add(hash(pairs[p], pairs[p + 1]));
-            if (label.values >= most && !contains(pairs[p], pairs[p + 1])) {
+            if (label.values >= most && known.find(key(pairs[p], pairs[p + 1])) < 0) {
                 if (!replaced) {
                     limited = Arrays.copyOf(pairs, length);
                     replaced = true;
@@ -84,11 +83,7 @@ final class LabelLimiter {
     /** Records the values of a new label set. */
     void add(int[] pairs, int from, int end) {
         for (int p = from; p < end; p += 2) {
-            if (pairs[p + 1] != overflow && !contains(pairs[p], pairs[p + 1])) {
-                if ((size + 1) * 2 > table.length) {
-                    grow();
-                }
-                put(key(pairs[p], pairs[p + 1]));
+            if (pairs[p + 1] != overflow && known.addIfNew(key(pairs[p], pairs[p + 1]))) {
                 OfLabel label = labels.computeIfAbsent(pairs[p], name -> new OfLabel());
                 label.values++;
                 label.wanted.add(hash(pairs[p], pairs[p + 1]));
@@ -98,46 +93,13 @@ final class LabelLimiter {
 
     /** Forgets which values have series; {@link #add} those that still do. */
     void clear() {
-        table = new long[8];
-        size = 0;
+        known = new HashIndex(0);
         labels.values()
                 .forEach(
                         label -> {
                             label.values = 0;
                             label.wanted.clear();
                         });
-    }
-
-    private boolean contains(int name, int value) {
-        long key = key(name, value);
-        int mask = table.length - 1;
-        for (int slot = SeededHash.of(key) & mask; table[slot] != 0; slot = slot + 1 & mask) {
-            if (table[slot] == key) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private void grow() {
-        long[] old = table;
-        table = new long[old.length * 2];
-        size = 0;
-        for (long key : old) {
-            if (key != 0) {
-                put(key);
-            }
-        }
-    }
-
-    private void put(long key) {
-        int mask = table.length - 1;
-        int slot = SeededHash.of(key) & mask;
-        while (table[slot] != 0) {
-            slot = slot + 1 & mask;
-        }
-        table[slot] = key;
-        size++;
     }
 
     private static long key(int name, int value) {

@@ -108,9 +108,9 @@ public final class SpanColumns {
     SpanColumns(SpanColumnsBuilder b) {
         strings = b.dictionary.strings();
         elements = b.elements;
-        traceCount = b.traceCount;
-        traceIdHigh = b.traceIdHigh;
-        traceIdLow = b.traceIdLow;
+        traceCount = b.traces.size();
+        traceIdHigh = b.traces.high;
+        traceIdLow = b.traces.low;
         resourceCount = b.resourceAttributes.owners;
         resourceAttributes = b.resourceAttributes.columns();
         resourceDroppedAttributes = b.resourceDroppedAttributes;

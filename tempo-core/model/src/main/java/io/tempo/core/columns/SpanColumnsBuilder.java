@@ -1,6 +1,5 @@
 package io.tempo.core.columns;
 
-import io.tempo.core.model.SeededHash;
 import io.tempo.core.model.ValueType;
 
 import java.util.Arrays;
@@ -32,10 +31,7 @@ public final class SpanColumnsBuilder {
     long[] elements = new long[2];
     int elementCount;
 
-    int traceCount;
-    long[] traceIdHigh = new long[8];
-    long[] traceIdLow = new long[8];
-    private int[] traceTable = new int[32];
+    final TraceIdTable traces = new TraceIdTable(0);
 
     private final ByteDictionary resourceBytes = new ByteDictionary(16);
     private int[] resourceByBytes = new int[4];
@@ -150,51 +146,12 @@ public final class SpanColumnsBuilder {
 
     /** The ordinal of a trace, given now if it is new. */
     public int trace(long idHigh, long idLow) {
-        int slot = traceSlot(idHigh, idLow);
-        return traceTable[slot] == 0 ? addTrace(idHigh, idLow, slot) : traceTable[slot] - 1;
+        return traces.add(idHigh, idLow);
     }
 
     /** Whether a trace has an ordinal. */
     public boolean hasTrace(long idHigh, long idLow) {
-        return traceTable[traceSlot(idHigh, idLow)] != 0;
-    }
-
-    /** The slot of a trace in the hash table, or the free one that it would get. */
-    private int traceSlot(long idHigh, long idLow) {
-        int mask = traceTable.length - 1;
-        for (int slot = traceHash(idHigh, idLow) & mask; ; slot = slot + 1 & mask) {
-            int trace = traceTable[slot] - 1;
-            if (trace < 0 || traceIdLow[trace] == idLow && traceIdHigh[trace] == idHigh) {
-                return slot;
-            }
-        }
-    }
-
-    private int addTrace(long idHigh, long idLow, int slot) {
-        if (traceCount == traceIdHigh.length) {
-            traceIdHigh = Arrays.copyOf(traceIdHigh, traceCount * 2);
-            traceIdLow = Arrays.copyOf(traceIdLow, traceCount * 2);
-        }
-        int trace = traceCount++;
-        traceIdHigh[trace] = idHigh;
-        traceIdLow[trace] = idLow;
-        traceTable[slot] = trace + 1;
-        if (traceCount * 2 > traceTable.length) {
-            traceTable = new int[traceTable.length * 2];
-            int mask = traceTable.length - 1;
-            for (int t = 0; t < traceCount; t++) {
-                int s = traceHash(traceIdHigh[t], traceIdLow[t]) & mask;
-                while (traceTable[s] != 0) {
-                    s = s + 1 & mask;
-                }
-                traceTable[s] = t + 1;
-            }
-        }
-        return trace;
-    }
-
-    private static int traceHash(long high, long low) {
-        return SeededHash.of(high, low);
+        return traces.find(idHigh, idLow) >= 0;
     }
 
     // ---- resources and scopes ----
@@ -483,8 +440,7 @@ public final class SpanColumnsBuilder {
                 + resourceBytes.memoryBytes()
                 + scopeBytes.memoryBytes()
                 + 8L * elements.length
-                + 16L * traceIdHigh.length
-                + 4L * traceTable.length
+                + traces.memoryBytes()
                 + ColumnSizes.SPAN_BYTES * spanTrace.length
                 + 4L * (resourceByBytes.length + scopeByBytes.length)
                 + 8L * resourceServiceName.length

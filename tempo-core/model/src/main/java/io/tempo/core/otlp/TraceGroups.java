@@ -1,6 +1,6 @@
 package io.tempo.core.otlp;
 
-import io.tempo.core.model.SeededHash;
+import io.tempo.core.columns.TraceIdTable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.Varint;
 
@@ -205,31 +205,10 @@ public final class TraceGroups {
 
     /** Numbers the distinct traces in order of first sight; gives how many there are. */
     private static int number(SpanBatch batch, int[] traceOfSpan) {
-        int n = batch.spanCount;
-        int[] table = new int[Integer.highestOneBit(Math.max(8, n)) * 4];
-        int mask = table.length - 1;
-        int[] firstSpan = new int[n];
-        int traces = 0;
-        for (int s = 0; s < n; s++) {
-            long high = batch.traceIdHigh[s];
-            long low = batch.traceIdLow[s];
-            int slot = SeededHash.of(high, low) & mask;
-            while (true) {
-                int entry = table[slot];
-                if (entry == 0) {
-                    firstSpan[traces] = s;
-                    table[slot] = traces + 1;
-                    traceOfSpan[s] = traces++;
-                    break;
-                }
-                int first = firstSpan[entry - 1];
-                if (batch.traceIdHigh[first] == high && batch.traceIdLow[first] == low) {
-                    traceOfSpan[s] = entry - 1;
-                    break;
-                }
-                slot = slot + 1 & mask;
-            }
+        TraceIdTable traces = new TraceIdTable(batch.spanCount / 4);
+        for (int s = 0; s < batch.spanCount; s++) {
+            traceOfSpan[s] = traces.add(batch.traceIdHigh[s], batch.traceIdLow[s]);
         }
-        return traces;
+        return traces.size();
     }
 }

@@ -1,5 +1,6 @@
 package io.tempo.core.ingest;
 
+import io.tempo.core.columns.TraceIdTable;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.SpanBatch;
 import io.tempo.core.otlp.TruncationMarks;
@@ -24,9 +25,6 @@ import java.util.List;
  * <p>Cost per span: a look-up, unless the span before was of the same trace. Not thread-safe.
  */
 public final class LiveTraces {
-
-    /** Keeps clients from choosing trace ids that collide. */
-    private static final long SEED = new SecureRandom().nextLong();
 
     private static final long RECORDS_SEED = new SecureRandom().nextLong() | 1;
 
@@ -101,19 +99,16 @@ public final class LiveTraces {
         }
     }
 
-    private int count;
     private int live;
 
     /** No trace stops being live before this, as far as {@link #untilRoom} has looked. */
     private long nextEndMillis;
-    private long[] idHigh = new long[MIN_ENTRIES];
-    private long[] idLow = new long[MIN_ENTRIES];
+    private final TraceIdTable ids = new TraceIdTable(MIN_ENTRIES);
     private long[] bytes = new long[MIN_ENTRIES];
     private long[] firstMillis = new long[MIN_ENTRIES];
     private long[] lastMillis = new long[MIN_ENTRIES];
 
     private boolean[] isLive = new boolean[MIN_ENTRIES];
-    private int[] table = new int[MIN_ENTRIES * 4];
 
     /** Entry of each span of the request being admitted. */
     private int[] entryOfSpan = new int[MIN_ENTRIES];
@@ -130,13 +125,13 @@ public final class LiveTraces {
 
     /** Heap bytes of the arrays. */
     public long memoryBytes() {
-        return 41L * idHigh.length
-                + 4L * (table.length + entryOfSpan.length + admission.refusedSpans.length);
+        return ids.memoryBytes() + 25L * bytes.length
+                + 4L * (entryOfSpan.length + admission.refusedSpans.length);
     }
 
     /** Whether nothing at all is remembered. */
     public boolean isEmpty() {
-        return count == 0;
+        return ids.size() == 0;
     }
 
     /**
@@ -160,7 +155,7 @@ public final class LiveTraces {
     /** Makes room without waiting for the next sweep. */
     private void endIdleTraces(long nowMillis, long idleMillis, long liveMillis) {
         long soonest = liveMillis;
-        for (int e = 0; e < count; e++) {
+        for (int e = 0; e < ids.size(); e++) {
             if (isLive[e]) {
                 long left = millisLeft(e, nowMillis, idleMillis, liveMillis);
                 if (left > 0) {
@@ -181,7 +176,7 @@ public final class LiveTraces {
 
     private boolean areAllLive(SpanBatch batch) {
         for (int s = 0; s < batch.spanCount(); s++) {
-            int entry = find(batch.traceIdHigh(s), batch.traceIdLow(s));
+            int entry = ids.find(batch.traceIdHigh(s), batch.traceIdLow(s));
             if (entry < 0 || !isLive[entry]) {
                 return false;
             }
@@ -252,7 +247,7 @@ public final class LiveTraces {
 
     /** From now on only the bytes of what comes next count. */
     public void countAnew() {
-        Arrays.fill(bytes, 0, count, 0);
+        Arrays.fill(bytes, 0, ids.size(), 0);
     }
 
     /**
@@ -266,13 +261,12 @@ public final class LiveTraces {
         int kept = 0;
         live = 0;
         nextEndMillis = 0;
-        for (int e = 0; e < count; e++) {
+        for (int e = 0; e < ids.size(); e++) {
             boolean idle = nowMillis - lastMillis[e] >= idleMillis;
             if (idle && !isLive[e] && bytes[e] < largeBytes) {
                 continue;
             }
-            idHigh[kept] = idHigh[e];
-            idLow[kept] = idLow[e];
+            ids.move(e, kept);
             bytes[kept] = bytes[e];
             firstMillis[kept] = firstMillis[e];
             lastMillis[kept] = lastMillis[e];
@@ -280,32 +274,13 @@ public final class LiveTraces {
             live += isLive[kept] ? 1 : 0;
             kept++;
         }
-        count = kept;
-        int wanted = Integer.highestOneBit(Math.max(MIN_ENTRIES, count)) * 4;
-        if (table.length > wanted * 4) {
-            resize(Math.max(MIN_ENTRIES, count * 2));
-            table = new int[wanted];
-        } else {
-            Arrays.fill(table, 0);
-        }
-        for (int e = 0; e < count; e++) {
-            table[freeSlot(idHigh[e], idLow[e])] = e + 1;
-        }
-    }
-
-    private int find(long high, long low) {
-        int mask = table.length - 1;
-        for (int slot = hash(high, low) & mask; ; slot = slot + 1 & mask) {
-            int entry = table[slot] - 1;
-            if (entry < 0 || idLow[entry] == low && idHigh[entry] == high) {
-                return entry;
-            }
-        }
+        ids.truncate(kept);
+        resize();
     }
 
     /** The records of a trace count under an id that clients cannot know. */
     private int entryOfRecords(long high, long low) {
-        int entry = find(high ^ RECORDS_SEED, low);
+        int entry = ids.find(high ^ RECORDS_SEED, low);
         if (entry < 0) {
             entry = add(high ^ RECORDS_SEED, low);
             isLive[entry] = false;
@@ -314,7 +289,7 @@ public final class LiveTraces {
     }
 
     private int findOrAdd(long high, long low, long nowMillis) {
-        int entry = find(high, low);
+        int entry = ids.find(high, low);
         boolean known = entry >= 0;
         if (known && isLive[entry]) {
             return entry;
@@ -329,44 +304,20 @@ public final class LiveTraces {
     }
 
     private int add(long high, long low) {
-        if (count == idHigh.length) {
-            resize(count * 2);
-        }
-        if ((count + 1) * 2 > table.length) {
-            table = new int[table.length * 2];
-            for (int e = 0; e < count; e++) {
-                table[freeSlot(idHigh[e], idLow[e])] = e + 1;
-            }
-        }
-        int entry = count++;
-        idHigh[entry] = high;
-        idLow[entry] = low;
+        int entry = ids.add(high, low);
+        resize();
         bytes[entry] = 0;
-        table[freeSlot(high, low)] = entry + 1;
         return entry;
     }
 
-    private void resize(int n) {
-        idHigh = Arrays.copyOf(idHigh, n);
-        idLow = Arrays.copyOf(idLow, n);
+    private void resize() {
+        int n = ids.capacity();
+        if (n == bytes.length) {
+            return;
+        }
         bytes = Arrays.copyOf(bytes, n);
         firstMillis = Arrays.copyOf(firstMillis, n);
         lastMillis = Arrays.copyOf(lastMillis, n);
         isLive = Arrays.copyOf(isLive, n);
-    }
-
-    private int freeSlot(long high, long low) {
-        int mask = table.length - 1;
-        int slot = hash(high, low) & mask;
-        while (table[slot] != 0) {
-            slot = slot + 1 & mask;
-        }
-        return slot;
-    }
-
-    private static int hash(long high, long low) {
-        long h = (high ^ SEED) * 0x9E3779B97F4A7C15L;
-        h = (h ^ h >>> 32 ^ low) * 0x9E3779B97F4A7C15L;
-        return (int) (h >>> 32);
     }
 }

@@ -1,6 +1,7 @@
 package io.tempo.core.search;
 
 import io.tempo.core.columns.ByteStrings;
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.columns.TraceTable.StringColumn;
@@ -22,8 +23,8 @@ final class TagValueReader {
     private final TraceTable table;
     private final SpanSelection selection;
     private final TagValues out;
-    private final LongSet ints = new LongSet();
-    private final LongSet floats = new LongSet();
+    private final HashIndex ints = new HashIndex(0);
+    private final HashIndex floats = new HashIndex(0);
 
     TagValueReader(TraceTable table, SpanSelection selection, TagValues out) {
         this.table = table;
@@ -128,8 +129,8 @@ final class TagValueReader {
     private boolean add(AttributeColumn column, byte type, long value, Bits seen) {
         return switch (type) {
             case ValueType.STRING -> addText(column.strings(), (int) value, seen);
-            case ValueType.INT -> !ints.add(value) || out.add(TypedValue.of(type, value));
-            case ValueType.DOUBLE -> !floats.add(value) || out.add(TypedValue.of(type, value));
+            case ValueType.INT -> !ints.addIfNew(value) || out.add(TypedValue.of(type, value));
+            case ValueType.DOUBLE -> !floats.addIfNew(value) || out.add(TypedValue.of(type, value));
             case ValueType.BOOL -> out.add(TypedValue.of(type, value));
             case ValueType.STRING_ARRAY,
                     ValueType.INT_ARRAY,

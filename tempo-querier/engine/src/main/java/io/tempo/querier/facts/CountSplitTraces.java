@@ -1,7 +1,7 @@
 package io.tempo.querier.facts;
 
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.counts.CountSpec;
-import io.tempo.core.index.facts.HashIndex;
 import io.tempo.querier.facts.join.FragmentJoin;
 import io.tempo.querier.facts.join.JoinedTrace;
 import io.tempo.querier.facts.scan.SelectedTraces;

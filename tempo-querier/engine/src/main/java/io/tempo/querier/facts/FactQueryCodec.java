@@ -2,9 +2,9 @@ package io.tempo.querier.facts;
 
 import com.google.protobuf.ByteString;
 
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountSpec;
-import io.tempo.core.index.facts.HashIndex;
 import io.tempo.core.index.facts.RouteSeries;
 import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.core.index.file.PageInput;

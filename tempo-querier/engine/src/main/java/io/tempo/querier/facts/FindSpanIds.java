@@ -1,8 +1,8 @@
 package io.tempo.querier.facts;
 
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.columns.TableColumn;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.index.facts.HashIndex;
 import io.tempo.core.index.facts.SpanFacts;
 import io.tempo.core.index.facts.TraceFacts;
 import io.tempo.core.model.TraceId;

@@ -1,9 +1,9 @@
 package io.tempo.querier.facts;
 
 import io.tempo.core.cause.ErrorKey;
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.index.facts.ErrorFact;
-import io.tempo.core.index.facts.HashIndex;
 import io.tempo.core.index.facts.SpanDimensions;
 import io.tempo.core.index.facts.SpanFacts;
 import io.tempo.core.index.facts.TraceFacts;

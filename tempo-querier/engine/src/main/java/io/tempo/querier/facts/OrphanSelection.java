@@ -3,7 +3,7 @@ package io.tempo.querier.facts;
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 
-import io.tempo.core.index.facts.HashIndex;
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.index.facts.PackedColumns;
 
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package io.tempo.querier.facts;
 
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.columns.TraceTable;
-import io.tempo.core.index.facts.HashIndex;
 import io.tempo.core.index.facts.SpanFacts;
 import io.tempo.core.index.facts.TraceFacts;
 import io.tempo.core.model.TraceId;

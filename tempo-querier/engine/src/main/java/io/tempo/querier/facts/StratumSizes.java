@@ -3,8 +3,8 @@ package io.tempo.querier.facts;
 import com.google.common.collect.Maps;
 
 import io.tempo.core.cause.ErrorKey;
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.index.facts.ErrorFact;
-import io.tempo.core.index.facts.HashIndex;
 import io.tempo.core.index.facts.SpanDimensions;
 import io.tempo.core.jobs.RowsMessages;
 import io.tempo.querier.facts.scan.CountedTrace;

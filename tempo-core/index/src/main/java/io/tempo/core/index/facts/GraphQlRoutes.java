@@ -1,5 +1,6 @@
 package io.tempo.core.index.facts;
 
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.names.GraphQlOperations;
 import io.tempo.core.names.OperationNamer;

@@ -2,6 +2,7 @@ package io.tempo.core.index.facts;
 
 import com.google.common.math.DoubleMath;
 
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.columns.IntSort;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.search.TraceOrder;

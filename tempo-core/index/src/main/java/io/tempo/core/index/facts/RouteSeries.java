@@ -2,6 +2,7 @@ package io.tempo.core.index.facts;
 
 import com.google.common.math.LongMath;
 
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.columns.IntSort;
 import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.index.file.PageInput;

@@ -8,6 +8,7 @@ import io.tempo.core.calls.ProxyRole;
 import io.tempo.core.cause.ErrorAnalysis;
 import io.tempo.core.cause.ErrorKey;
 import io.tempo.core.cause.Outcome;
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.index.facts.SeriesKey.Kind;
 import io.tempo.core.index.facts.SeriesKey.Lifetime;
 import io.tempo.core.index.facts.SpanDimensions.Protocol;

@@ -5,6 +5,7 @@ import io.tempo.core.calls.Proxies;
 import io.tempo.core.calls.ProxyRole;
 import io.tempo.core.calls.Sidecars;
 import io.tempo.core.columns.CallParents;
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.columns.SpanOutcomes;
 import io.tempo.core.columns.SpanWeights;
 import io.tempo.core.columns.TraceTable;

@@ -1,6 +1,6 @@
 package io.tempo.core.index.flat;
 
-import io.tempo.core.index.facts.HashIndex;
+import io.tempo.core.columns.HashIndex;
 
 import java.util.Arrays;
 import java.util.Optional;

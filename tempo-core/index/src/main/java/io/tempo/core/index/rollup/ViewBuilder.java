@@ -2,11 +2,11 @@ package io.tempo.core.index.rollup;
 
 import com.google.common.primitives.Ints;
 
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.columns.SpanWeights;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.AttributeColumn;
 import io.tempo.core.columns.TraceTable.NumberField;
-import io.tempo.core.index.facts.HashIndex;
 import io.tempo.core.index.rows.Filters;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.ValueType;

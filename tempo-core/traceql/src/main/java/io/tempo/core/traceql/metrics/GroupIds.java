@@ -1,7 +1,7 @@
 package io.tempo.core.traceql.metrics;
 
 import io.opentelemetry.proto.common.v1.AnyValue;
-import io.tempo.core.model.SeededHash;
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.traceql.FieldExpression.Field;
 import io.tempo.core.traceql.engine.SpanKeys;
 import io.tempo.core.traceql.engine.TableEvaluation;
@@ -21,7 +21,9 @@ public final class GroupIds {
     public static final int MAX_SPANS = SpanBatch.CAPACITY;
 
     private final SpanKeys[] columns;
-    private final Step[] steps;
+    
+    /** For each attribute, numbers the pairs of a group by the attributes before it, and its key. */
+    private final HashIndex[] steps;
 
     /** Group and one more by key of the first attribute. */
     private int[] first = new int[0];
@@ -31,10 +33,10 @@ public final class GroupIds {
     /** No groups yet. */
     public GroupIds(TableEvaluation evaluation, List<Field> by) {
         columns = new SpanKeys[by.size()];
-        steps = new Step[by.size()];
+        steps = new HashIndex[by.size()];
         for (int i = 0; i < columns.length; i++) {
             columns[i] = evaluation.keys(by.get(i));
-            steps[i] = new Step();
+            steps[i] = new HashIndex(16);
         }
     }
 
@@ -51,23 +53,23 @@ public final class GroupIds {
         for (int i = 0; i < count; i++) {
             int group = first[keys[i]] - 1;
             if (group < 0) {
-                group = steps[0].append(0, keys[i]);
+                group = steps[0].add(keys[i]);
                 first[keys[i]] = group + 1;
             }
             groups[i] = group;
         }
         for (int c = 1; c < columns.length; c++) {
             columns[c].load(spans, count, keys);
-            Step step = steps[c];
+            HashIndex step = steps[c];
             for (int i = 0; i < count; i++) {
-                groups[i] = step.find(groups[i], keys[i]);
+                groups[i] = step.add(pair(groups[i], keys[i]));
             }
         }
     }
 
     /** How many groups there are; without attributes, one. */
     public int size() {
-        return columns.length == 0 ? 1 : steps[columns.length - 1].size;
+        return columns.length == 0 ? 1 : steps[columns.length - 1].size();
     }
 
     /** What a group's spans have in common. */
@@ -75,64 +77,14 @@ public final class GroupIds {
         AnyValue[] values = new AnyValue[columns.length];
         int at = group;
         for (int c = columns.length - 1; c >= 0; c--) {
-            Value value = columns[c].value(steps[c].keys[at]);
+            Value value = columns[c].value((int) steps[c].hash(at));
             values[c] = value.isNil() ? SeriesKey.NIL : value.toAnyValue();
-            at = steps[c].before[at];
+            at = (int) (steps[c].hash(at) >>> Integer.SIZE);
         }
         return SeriesKey.of(values);
     }
 
-    /** Numbers the pairs of a group by the attributes before, and a key of one more. */
-    private static final class Step {
-        private int[] before = new int[16];
-        private int[] keys = new int[16];
-        private int size;
-
-        /** Number and one more; 0 is free. */
-        private int[] table = new int[64];
-
-        int append(int group, int key) {
-            if (size == keys.length) {
-                before = Arrays.copyOf(before, size * 2);
-                keys = Arrays.copyOf(keys, size * 2);
-            }
-            before[size] = group;
-            keys[size] = key;
-            return size++;
-        }
-
-        int find(int group, int key) {
-            int mask = table.length - 1;
-            int slot = slot(group, key) & mask;
-            while (table[slot] != 0) {
-                int id = table[slot] - 1;
-                if (keys[id] == key && before[id] == group) {
-                    return id;
-                }
-                slot = slot + 1 & mask;
-            }
-            int id = append(group, key);
-            table[slot] = id + 1;
-            if (size * 2 > table.length) {
-                rehash();
-            }
-            return id;
-        }
-
-        private static int slot(int group, int key) {
-            return SeededHash.of((long) group << 32 | key);
-        }
-
-        private void rehash() {
-            table = new int[table.length * 2];
-            int mask = table.length - 1;
-            for (int id = 0; id < size; id++) {
-                int slot = slot(before[id], keys[id]) & mask;
-                while (table[slot] != 0) {
-                    slot = slot + 1 & mask;
-                }
-                table[slot] = id + 1;
-            }
-        }
+    private static long pair(int group, int key) {
+        return (long) group << Integer.SIZE | key;
     }
 }

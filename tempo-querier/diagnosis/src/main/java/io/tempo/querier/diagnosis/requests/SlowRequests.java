@@ -3,7 +3,7 @@ package io.tempo.querier.diagnosis.requests;
 import com.google.common.collect.Iterables;
 import com.google.common.math.LongMath;
 
-import io.tempo.core.index.facts.HashIndex;
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.index.facts.PackedColumns;
 import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.core.index.facts.SpanDimensions;

@@ -5,8 +5,8 @@ import com.google.common.collect.Multisets;
 import com.google.common.collect.TreeMultiset;
 
 import io.tempo.core.cause.ErrorKey;
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.index.facts.ErrorFact;
-import io.tempo.core.index.facts.HashIndex;
 import io.tempo.core.index.facts.PackedColumns;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.split.SourceId;

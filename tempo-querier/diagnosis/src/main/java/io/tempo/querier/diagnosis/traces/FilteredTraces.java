@@ -1,10 +1,10 @@
 package io.tempo.querier.diagnosis.traces;
 
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
-import io.tempo.core.index.facts.HashIndex;
 import io.tempo.core.index.facts.SeriesList;
 import io.tempo.core.search.TraceMatch;
 import io.tempo.querier.diagnosis.DiagnosisFilter;

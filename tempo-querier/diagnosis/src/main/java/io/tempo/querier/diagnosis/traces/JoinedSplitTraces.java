@@ -4,10 +4,10 @@ import com.google.common.collect.Lists;
 import com.google.common.collect.Sets;
 
 import io.tempo.core.cause.DetailsHint;
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.index.facts.ErrorFact;
 import io.tempo.core.index.facts.ErrorType;
-import io.tempo.core.index.facts.HashIndex;
 import io.tempo.core.index.facts.TraceFacts;
 import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.model.TraceId;

@@ -1,9 +1,9 @@
 package io.tempo.querier.diagnosis.traces;
 
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.counts.CountKey.Kind;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.counts.CountTable;
-import io.tempo.core.index.facts.HashIndex;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.facts.CallCounts;
 import io.tempo.querier.facts.StratumSizes;

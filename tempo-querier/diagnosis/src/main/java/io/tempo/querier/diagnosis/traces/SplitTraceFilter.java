@@ -1,7 +1,7 @@
 package io.tempo.querier.diagnosis.traces;
 
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.counts.CountSpec;
-import io.tempo.core.index.facts.HashIndex;
 import io.tempo.core.index.facts.PackedColumns;
 import io.tempo.core.model.TraceId;
 import io.tempo.querier.diagnosis.DiagnosisFilter;

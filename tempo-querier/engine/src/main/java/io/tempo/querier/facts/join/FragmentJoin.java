@@ -1,6 +1,6 @@
 package io.tempo.querier.facts.join;
 
-import io.tempo.core.index.facts.HashIndex;
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.index.facts.SpanDimensions;
 import io.tempo.core.index.facts.TraceFacts;
 import io.tempo.core.split.SourceId;

@@ -1,6 +1,6 @@
 package io.tempo.querier.facts.scan;
 
-import io.tempo.core.index.facts.HashIndex;
+import io.tempo.core.columns.HashIndex;
 import io.tempo.core.index.facts.TraceFacts;
 
 import java.io.IOException;

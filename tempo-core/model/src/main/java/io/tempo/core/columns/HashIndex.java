@@ -1,4 +1,4 @@
-package io.tempo.core.index.facts;
+package io.tempo.core.columns;
 
 import io.tempo.core.model.SeededHash;
 
@@ -6,8 +6,8 @@ import java.util.Arrays;
 import java.util.stream.LongStream;
 
 /**
- * A set of 64-bit hashes that numbers them from 0, in the order in which they are added. Not
- * thread-safe.
+ * A set of 64-bit hashes or other keys that numbers them from 0, in the order in which they are
+ * added. Not thread-safe.
  */
 public final class HashIndex {
     private long[] hashes;
@@ -67,6 +67,12 @@ public final class HashIndex {
         hashes[size] = hash;
         slots[slot] = ++size;
         return size - 1;
+    }
+
+    /** Adds a hash, and returns whether it was new. */
+    public boolean addIfNew(long hash) {
+        int known = size;
+        return add(hash) == known;
     }
 
     private int slotOf(long hash) {
