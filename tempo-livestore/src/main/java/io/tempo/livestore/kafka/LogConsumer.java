@@ -3,6 +3,7 @@ package io.tempo.livestore.kafka;
 import io.micrometer.core.instrument.Counter;
 import io.tempo.core.ingest.kafka.HeldOffset;
 import io.tempo.core.ingest.kafka.LogPartition;
+import io.tempo.core.ingest.kafka.LogTimes;
 import io.tempo.core.ingest.kafka.SpanLogListener;
 import io.tempo.core.ingest.kafka.SpanLogReader;
 import io.tempo.core.ingest.kafka.UnreadableRecords;
@@ -156,30 +157,30 @@ final class LogConsumer implements SpanLogListener {
             due.forEach(partition -> partition.questions().failed(clock.instant()));
             return;
         }
-        Instant deadline = clock.instant().plus(STARTS);
-        for (OwnedPartition partition : due) {
-            if (clock.instant().isAfter(deadline)) {
-                return;
-            }
-            findStart(partition, reader, held.get().getOrDefault(partition.log().number(), 0L));
-        }
-    }
-
-    private void findStart(OwnedPartition partition, SpanLogReader reader, long heldBefore) {
-        TopicPartition which = partition.log().topicPartition();
         Instant now = clock.instant();
         ReplayStart.Window window =
                 new ReplayStart.Window(
                         now.minus(settings.window()).toEpochMilli(),
                         now.minus(HeldSections.LONGEST).toEpochMilli());
+        LogTimes times = due.size() == 1 ? reader.times() : reader.times().prefetch(due.stream().map(one -> one.log().topicPartition()).toList(), window.lookupMillis(settings.size()));
+        Instant deadline = clock.instant().plus(STARTS);
+        for (OwnedPartition partition : due) {
+            if (clock.instant().isAfter(deadline)) {
+                return;
+            }
+            findStart(partition, reader, times, window, held.get().getOrDefault(partition.log().number(), 0L));
+        }
+    }
+
+    private void findStart(OwnedPartition partition, SpanLogReader reader, LogTimes times, ReplayStart.Window window, long heldBefore) {
+        TopicPartition which = partition.log().topicPartition();
         long released;
         ReplayStart start;
         try {
             ReplayStart.InBlocks inBlocks = watch.blocksNow(partition.log(), reader);
             released = Math.min(heldBefore, inBlocks.offset());
             start =
-                    ReplayStart.find(
-                            reader.times(),
+                    ReplayStart.find(times,
                             which,
                             settings.size(),
                             window,

@@ -6,6 +6,8 @@ import io.tempo.core.ingest.kafka.SectionStart;
 
 import org.apache.kafka.common.TopicPartition;
 
+import java.util.List;
+
 /**
  * Where to begin to read a partition that has just become this process': early enough for all that
  * queries may ask for, for all that is in no block yet, and for all that is in blocks which a query
@@ -31,7 +33,13 @@ record ReplayStart(long offset, boolean aligned, long knownStart) {
      * @param oldestMillis the oldest time that is always wanted
      * @param mostMillis the oldest time that may be wanted for other reasons
      */
-    record Window(long oldestMillis, long mostMillis) {}
+    record Window(long oldestMillis, long mostMillis) {
+
+        /** The times that {@link #find} may look up in every partition. */
+        List<Long> lookupMillis(SectionSize size) {
+            return List.of(SectionStart.lookupMillis(size, oldestMillis), SectionStart.lookupMillis(size, mostMillis), mostMillis);
+        }
+    }
 
     /**
      * Up to where a partition is in blocks. Sections begin at both offsets.

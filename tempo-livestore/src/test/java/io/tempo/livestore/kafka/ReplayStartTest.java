@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.tempo.core.config.loader.ConfigLoader;
 import io.tempo.core.ingest.kafka.ConsumerGroups;
 import io.tempo.core.ingest.kafka.LogPartition;
+import io.tempo.core.ingest.kafka.LogTimes;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.ingest.kafka.SectionCommit;
 import io.tempo.core.ingest.kafka.SectionSize;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -118,6 +120,22 @@ final class ReplayStartTest {
     private ReplayStart start(long inBlocks, long unknownFrom) {
         return ReplayStart.find(
                 reader.times(), PARTITION, SIZE, WINDOW, new InBlocks(inBlocks, unknownFrom));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"18, 15", "10, 10", "2, 5"})
+    void aPrefetchedStartNeedsNoRequestOfItsOwn(long unknownFrom, long offset) {
+        LogTimes times = reader.times().prefetch(List.of(PARTITION), WINDOW.lookupMillis(SIZE));
+        List<String> calls = new ArrayList<>();
+        kafka.beforeEachCall((_, method) -> calls.add(method));
+
+        ReplayStart start =
+                ReplayStart.find(times, PARTITION, SIZE, WINDOW, new InBlocks(19, unknownFrom));
+
+        assertThat(calls).isEmpty();
+        assertThat(start).isEqualTo(start(19, unknownFrom));
+        assertThat(start.offset()).isEqualTo(offset);
+        assertThat(calls).isNotEmpty();
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.tempo.core.ingest.kafka;
 
+import com.google.common.collect.Maps;
+
 import io.tempo.core.config.IngestConfig;
 import io.tempo.core.ingest.kafka.client.KafkaClients;
 
@@ -12,6 +14,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 
 import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,6 +32,11 @@ public final class LogTimes {
 
     private final Consumer<?, ?> consumer;
     private final Supplier<? extends Consumer<?, ?>> others;
+
+    // What prefetch has looked up.
+    private final Map<TopicPartition, Long> begins = new HashMap<>();
+    private final Map<TopicPartition, Long> ends = new HashMap<>();
+    private final Map<Long, Map<TopicPartition, OffsetAndTimestamp>> byTime = new HashMap<>();
 
     /**
      * @param consumer used for the lookups; its positions do not change
@@ -53,14 +62,40 @@ public final class LogTimes {
         return others.get();
     }
 
+    /**
+     * Looks up the starts and ends of many partitions, and some times in them, with one request for
+     * each. The result keeps these offsets, so use it only briefly. What has timed out is looked up
+     * later for each partition, so that one partition's fault does not stop the others.
+     */
+    public LogTimes prefetch(Collection<TopicPartition> partitions, List<Long> unixMillis) {
+        LogTimes known = new LogTimes(consumer, others);
+        try {
+            known.begins.putAll(consumer.beginningOffsets(partitions));
+            // Before the times, or a record that arrives in between would be skipped.
+            known.ends.putAll(consumer.endOffsets(partitions));
+            for (long time : unixMillis) {
+                long wanted = Math.max(0, time);
+                known.byTime.put(
+                        wanted, consumer.offsetsForTimes(Maps.toMap(partitions, _ -> wanted)));
+            }
+        } catch (TimeoutException e) {
+            return this;
+        }
+        return known;
+    }
+
     /** The offset of the first record that has not been deleted. */
     public long begin(TopicPartition partition) {
-        return consumer.beginningOffsets(Set.of(partition)).get(partition);
+        return (begins.containsKey(partition)
+                        ? begins
+                        : consumer.beginningOffsets(Set.of(partition)))
+                .get(partition);
     }
 
     /** The offset after the last record. */
     public long end(TopicPartition partition) {
-        return consumer.endOffsets(Set.of(partition)).get(partition);
+        return (ends.containsKey(partition) ? ends : consumer.endOffsets(Set.of(partition)))
+                .get(partition);
     }
 
     /**
@@ -101,12 +136,17 @@ public final class LogTimes {
         long wanted = Math.max(0, unixMillis);
         try {
             OffsetAndTimestamp found =
-                    consumer.offsetsForTimes(Map.of(partition, wanted)).get(partition);
+                    (byTime.containsKey(wanted)
+                                    ? byTime.get(wanted)
+                                    : consumer.offsetsForTimes(Map.of(partition, wanted)))
+                            .get(partition);
             return found == null || found.timestamp() >= wanted
                     ? new Found(found, false)
                     : read(partition, found.offset(), wanted);
         } catch (TimeoutException e) {
-            end(partition); // fails as well if the broker does not answer
+            var _ =
+                    consumer.endOffsets(
+                            Set.of(partition)); // fails as well if the broker does not answer
             return new Found(null, true);
         }
     }

@@ -27,9 +27,7 @@ public record SectionStart(long offset, boolean aligned) {
         long first = log.begin(partition);
         // Before the lookup by time, so that no record that arrives meanwhile is skipped.
         long end = log.end(partition);
-        // One cycle more: of two records in one batch that both have the very time that is looked
-        // for Kafka may name the second. Then only who reads on knows where the next cycle begins.
-        long cycle = size.cycleOf(unixMillis) - 1;
+        long cycle = size.cycleOf(lookupMillis(size, unixMillis));
         LogTimes.Found search = log.find(partition, size.startOf(cycle));
         for (int earlier = 1; search.failed(); earlier *= 2) {
             if (earlier > MOST_CYCLES_EARLIER) {
@@ -45,6 +43,13 @@ public record SectionStart(long offset, boolean aligned) {
         }
         // All records are older. The last of them tells whether the next is in a later cycle.
         return end <= first + 1 ? new SectionStart(first, true) : new SectionStart(end - 1, false);
+    }
+
+    /** The time that {@link #before} looks up first. */
+    public static long lookupMillis(SectionSize size, long unixMillis) {
+        // One cycle more: of two records in one batch that both have the very time that is looked
+        // for Kafka may name the second. Then only who reads on knows where the next cycle begins.
+        return size.startOf(size.cycleOf(unixMillis) - 1);
     }
 
     /**
