@@ -3,6 +3,7 @@ package io.tempo.core.model;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -253,5 +254,11 @@ public final class Conventions {
     /** Whether a value of a {@link #RESULT} reports an error. */
     public static boolean isFailedResult(String value) {
         return FAILED_RESULT.matcher(value).matches();
+    }
+
+    /** Returns the path of a URL or of a request's target, without its query and fragment. */
+    public static String pathOf(String target) {
+        Matcher url = URL_PARTS.matcher(target);
+        return url.lookingAt() ? url.group(2) : target.split("[?#]", 2)[0];
     }
 }

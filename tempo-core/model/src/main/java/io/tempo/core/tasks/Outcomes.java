@@ -7,7 +7,8 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -19,12 +20,16 @@ import java.util.concurrent.atomic.LongAdder;
  */
 public final class Outcomes {
 
-    private record OfProcess(Outcomes queries, Outcomes pushes, List<Outcomes> tasks) {}
+    private record OfProcess(Outcomes queries, Outcomes pushes, Set<Outcomes> failingTasks) {}
 
     private static final Map<MeterRegistry, OfProcess> PROCESSES =
             new MapMaker().weakKeys().makeMap();
 
     private final String name;
+
+    /** Has this while it fails, so that a process does not keep the tasks that have ended. */
+    private final Set<Outcomes> failing;
+
     private final LongAdder succeeded = new LongAdder();
     private final LongAdder failed = new LongAdder();
     private volatile String reason = "";
@@ -37,7 +42,8 @@ public final class Outcomes {
      */
     public record Counts(long succeeded, long failed, String reason) {}
 
-    private Outcomes(String name) {
+    private Outcomes(String name, Set<Outcomes> failing) {
+        this.failing = failing;
         this.name = name;
     }
 
@@ -46,9 +52,9 @@ public final class Outcomes {
                 process,
                 _ ->
                         new OfProcess(
-                                new Outcomes("queries"),
-                                new Outcomes("pushes"),
-                                new CopyOnWriteArrayList<>()));
+                                new Outcomes("queries", new CopyOnWriteArraySet<>()),
+                                new Outcomes("pushes", new CopyOnWriteArraySet<>()),
+                                new CopyOnWriteArraySet<>()));
     }
 
     /** Of all queries. A partial result is a failure, and a user's mistake is not counted. */
@@ -67,21 +73,19 @@ public final class Outcomes {
      * @param name as {@code /status/services} lists it
      */
     public static Outcomes addTask(String name, MeterRegistry process) {
-        Outcomes task = new Outcomes(name);
-        of(process).tasks.add(task);
-        return task;
+        return new Outcomes(name, of(process).failingTasks);
     }
 
     /** The background work whose last attempt has failed. */
     public static List<Outcomes> failingTasks(MeterRegistry process) {
-        return of(process).tasks.stream().filter(task -> task.isFailing).toList();
+        return List.copyOf(of(process).failingTasks);
     }
 
     /** Counts a success, or work that is no longer needed. */
     public void succeeded() {
         succeeded.increment();
         if (isFailing) { // Concurrent requests only read the shared field.
-            isFailing = false;
+            setFailing(false);
         }
     }
 
@@ -89,7 +93,16 @@ public final class Outcomes {
     public void failed(String why) {
         reason = why;
         failed.increment();
-        isFailing = true;
+        setFailing(true);
+    }
+
+    private synchronized void setFailing(boolean fails) {
+        isFailing = fails;
+        if (fails) {
+            failing.add(this);
+        } else {
+            failing.remove(this);
+        }
     }
 
     /** Counts a failure if there is a reason, and otherwise a success. */

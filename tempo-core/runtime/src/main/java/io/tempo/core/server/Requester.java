@@ -59,8 +59,12 @@ public final class Requester {
     /** The tenants of a request; none if it was refused, or names no valid ones. */
     public static List<TenantId> admittedTenants(ServiceRequestContext ctx) {
         Requester requester = ctx.attr(KEY);
+        return requester == null ? List.of() : requester.tenantsIfValid();
+    }
+
+    private List<TenantId> tenantsIfValid() {
         try {
-            return requester == null ? List.of() : requester.tenants();
+            return tenants();
         } catch (RequestException e) {
             return List.of();
         }
@@ -158,12 +162,9 @@ public final class Requester {
 
     /** The {@link #tenants} as in the header; empty without multitenancy or a valid tenant. */
     public Optional<String> tenantNames() {
-        try {
-            String names = tenants().stream().map(TenantId::value).collect(Collectors.joining("|"));
-            return multitenancy ? Optional.of(names) : Optional.empty();
-        } catch (RequestException none) {
-            return Optional.empty();
-        }
+        String names =
+                tenantsIfValid().stream().map(TenantId::value).collect(Collectors.joining("|"));
+        return Optional.of(names).filter(_ -> multitenancy && !names.isEmpty());
     }
 
     /**

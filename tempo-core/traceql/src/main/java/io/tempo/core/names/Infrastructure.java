@@ -3,7 +3,6 @@ package io.tempo.core.names;
 import io.tempo.core.model.Conventions;
 
 import java.util.List;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -122,10 +121,7 @@ public final class Infrastructure {
      * a parameter or an ID before that word, as {@code /patients/7/health} does, is not.
      */
     public static boolean isProbePath(String target) {
-        Matcher url = Conventions.URL_PARTS.matcher(target);
-        int query = target.indexOf('?');
-        String path =
-                url.lookingAt() ? url.group(2) : query < 0 ? target : target.substring(0, query);
+        String path = Conventions.pathOf(target);
         return PROBE_PATH.matcher(path.startsWith("/") ? path : "/" + path).matches()
                 && !MessageNormalizer.ofWords(path).contains(Ids.MASK);
     }

@@ -28,9 +28,17 @@ public record SpanSetMatch(List<SpanMatch> spans, int matched, List<KeyValue> at
 
     /** Memory that this takes, roughly. */
     long memoryBytes() {
-        long bytes = 80 + 200L * attributes.size();
+        long bytes = 80 + bytesOf(attributes);
         for (SpanMatch span : spans) {
-            bytes += 80 + span.name().length() + 200L * span.attributes().size();
+            bytes += 80 + span.name().length() + bytesOf(span.attributes());
+        }
+        return bytes;
+    }
+
+    private static long bytesOf(List<KeyValue> attributes) {
+        long bytes = 0;
+        for (KeyValue attribute : attributes) {
+            bytes += 160 + attribute.getSerializedSize();
         }
         return bytes;
     }

@@ -23,7 +23,6 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -35,7 +34,6 @@ final class LostRoutes {
 
     private static final List<String> PATH_KEYS =
             Stream.concat(Conventions.PATH.stream(), Conventions.URL.stream()).toList();
-    private static final Pattern AROUND_PATH = Pattern.compile("^\\w+://[^/]*|[?#].*");
     private static final Splitter SEGMENTS = Splitter.on('/').omitEmptyStrings();
     private static final CharMatcher PARAMETER_MARKS = CharMatcher.anyOf("{:<*[(");
 
@@ -101,11 +99,7 @@ final class LostRoutes {
                     .map(key -> KeyValues.text(span.attributes(), key))
                     .filter(text -> !text.isEmpty())
                     .findFirst()
-                    .ifPresent(
-                            text ->
-                                    paths.put(
-                                            trace.traceId(),
-                                            AROUND_PATH.matcher(text).replaceAll("")));
+                    .ifPresent(text -> paths.put(trace.traceId(), Conventions.pathOf(text)));
         }
         return paths;
     }
