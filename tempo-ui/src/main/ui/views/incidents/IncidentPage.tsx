@@ -4,7 +4,7 @@ import { ApiError } from '../../api/client';
 import { askDiagnosis } from '../../api/diagnosis';
 import { incidentsOf, type Incident, type Incidents } from '../../api/incidents';
 import { visible } from '../../api/values';
-import { time } from '../../parts/format';
+import { count, time } from '../../parts/format';
 import { titleOf } from '../../parts/IncidentCard';
 import { changesLink, periodOf, rangeOfIncident } from '../../parts/incidents';
 import { Loading, Problem, Warnings } from '../../parts/Parts';
@@ -14,6 +14,7 @@ import { useAnswer } from '../../state/answer';
 import { useBannerForMessage } from '../../state/missing';
 import type { Range } from '../../state/range';
 import { addressOf, linkTo, type View } from '../../state/url';
+import { PinButton } from '../pins/PinButtons';
 import { newestFirst, Results } from '../search/Results';
 import { Figure, newestTraces, rangeOfTraces, RootCause, Summary } from './IncidentParts';
 
@@ -108,7 +109,11 @@ export function IncidentPage({ view }: { view: View }) {
 
 function DownloadReport({ incident, range, warnings }: { incident: Incident; range: Range; warnings: string[] }) {
   const [clicks, setClicks] = useState(0);
-  const { running, failure } = useAnswer(
+  const {
+    value: examples,
+    running,
+    failure,
+  } = useAnswer(
     async (signal) => clicks > 0 && (await import('./Report')).saveReport(incident, range, warnings, signal),
     [clicks],
   );
@@ -119,10 +124,33 @@ function DownloadReport({ incident, range, warnings }: { incident: Incident; ran
         {isRunning ? 'Preparing the report …' : 'Download report'}
       </button>
       {failure !== undefined && <Problem failure={failure} part="No report" />}
+      {!running && examples && examples.length > 0 && <PinOffer ids={examples} incident={incident} />}
     </>
   );
 }
 
+/** The report links to its example traces, and only pins keep these links working. */
+function PinOffer({ ids, incident }: { ids: string[]; incident: Incident }) {
+  const [isPinned, setPinned] = useState(false);
+  const examples = count(ids.length, 'example trace');
+  return (
+    <div class="hint pin-offer">
+      {isPinned ? (
+        <a href={linkTo({ p: 'pins' })}>{`${examples} pinned`}</a>
+      ) : (
+        <>
+          {`The report links to ${examples}, which retention will delete. `}
+          <PinButton
+            ids={ids}
+            label="Pin the examples"
+            note={`Incident ${incident.id}`}
+            onDone={() => setPinned(true)}
+          />
+        </>
+      )}
+    </div>
+  );
+}
 /** The link of an alert leads to the occurrence that paged. That one may have ended while the fault keeps returning. */
 function Recurrence({ incident, view }: { incident: Incident; view: View }) {
   const { value } = useAnswer(

@@ -31,13 +31,13 @@ interface Example {
   annotations: Annotations | undefined;
 }
 
-/** Downloads the report of an incident that has its chart. Rejects if a part of it cannot be loaded. */
+/** Downloads the report of an incident that has its chart, and resolves to the ids of its example traces. Rejects if a part of it cannot be loaded. */
 export async function saveReport(
   incident: Incident,
   range: Range,
   warnings: string[],
   signal: AbortSignal,
-): Promise<void> {
+): Promise<string[]> {
   const { traces = [], message } = await newestTraces(incident, range, signal);
   const read = await Promise.all(exampleIds(incident, traces).map((id) => exampleOf(id, signal)));
   const examples = read.filter(({ open }) => open.trace.count > 0);
@@ -65,6 +65,7 @@ export async function saveReport(
     signal,
   );
   saveFile(page, `incident-${incident.id}.html`);
+  return examples.map(({ open }) => open.id);
 }
 
 function utc(millis: number): string {
@@ -104,7 +105,10 @@ function ExampleTrace({ open, diagnosis, annotations }: Example) {
     <section class="example-trace">
       <h3>
         Example trace{' '}
-        <small class="hint">{`${open.id} · ${duration(trace.duration)} · ${count(trace.count - trace.absent, 'span')}`}</small>
+        <small class="hint">
+          <a href={addressOf({ p: 'trace', id: open.id })}>{open.id}</a>
+          {` · ${duration(trace.duration)} · ${count(trace.count - trace.absent, 'span')}`}
+        </small>
       </h3>
       {diagnosis.cause && (
         <p class="cause">

@@ -29,6 +29,7 @@ const VIEWS: Record<string, ReturnType<typeof later>> = {
   service: later(() => import('../service/ServicePage').then((view) => view.ServicePage)),
   map: later(() => import('../map/ServiceMap').then((view) => view.ServiceMap)),
   compare: later(() => import('../compare/Compare').then((view) => view.Compare)),
+  pins: later(() => import('../pins/PinList').then((view) => view.PinList)),
   status: later(() => import('../status/Status').then((view) => view.Status)),
 };
 
@@ -99,13 +100,15 @@ export function Page() {
         </nav>
 
         <Account />
-        <a
-          class="quiet to-status"
-          href={addressOf({ ...chosenIn(view), p: 'status' })}
-          aria-current={page === 'status' ? 'page' : undefined}
-        >
-          Status
-        </a>
+        {SIDE_LINKS.map(([name, text]) => (
+          <a
+            class={`quiet to-${name}`}
+            href={addressOf({ ...chosenIn(view), p: name })}
+            aria-current={page === name ? 'page' : undefined}
+          >
+            {text}
+          </a>
+        ))}
         <HeaderMenu />
         <button
           type="button"
@@ -153,6 +156,11 @@ function pageOf(view: View): string {
     p === 'explore' && tab === 'explain' ? 'changes' : (p ?? (incident || opened ? 'incidents' : group && 'errors'));
   return wanted && (wanted === 'trace' || VIEWS[wanted]) ? wanted : 'search';
 }
+
+const SIDE_LINKS = [
+  ['pins', 'Pins'],
+  ['status', 'Status'],
+] as const;
 
 const LINKS = [
   ['search', 'Search'],

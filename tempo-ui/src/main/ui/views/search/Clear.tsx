@@ -47,7 +47,7 @@ function Confirmation({ tenant, onClose }: { tenant: string | undefined; onClose
         {stored ? `Delete ${about(stored.isEstimate, count(stored.count, 'trace'))}?` : 'Counting the traces …'}
       </h2>
       <p>
-        {`These are all traces of ${tenant ? `the tenant ${visible(tenant)}` : 'this server'}, whatever the query and the time range. They cannot be restored. `}
+        {`These are all traces of ${tenant ? `the tenant ${visible(tenant)}` : 'this server'}, whatever the query and the time range, and also the pinned ones. They cannot be restored. `}
         Spans that arrive after the deletion are kept.
       </p>
       {(failure ?? uncounted) !== undefined && <Problem failure={failure ?? uncounted} />}

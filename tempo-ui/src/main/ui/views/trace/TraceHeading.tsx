@@ -1,15 +1,18 @@
 import { useMemo, useState } from 'preact/hooks';
 
 import type { Diagnosis } from '../../api/cause';
+import { pinsOf, type Pins } from '../../api/pins';
 import { requestOf } from '../../api/search';
 import { visible } from '../../api/values';
-import { count, spanDuration, spanTime } from '../../parts/format';
+import { count, spanDuration, spanTime, time } from '../../parts/format';
 import { Copy, Problem, Service } from '../../parts/Parts';
+import { useAnswer } from '../../state/answer';
 import { linkTo, show, useView } from '../../state/url';
 import type { ModelCalls } from '../../trace/annotations';
 import { downloadTrace } from '../../trace/download';
 import { firstReceived, nameOf, serviceOf, servicesIn } from '../../trace/model';
 import type { OpenTrace } from '../../trace/openTrace';
+import { PinButton, UnpinButton } from '../pins/PinButtons';
 import { returnToResults } from '../search/lastResults';
 
 interface Props {
@@ -43,6 +46,13 @@ export function TraceHeading({ open, request, errors, handled, added, genAi, onE
     order: view.order,
     limit: view.limit,
   };
+  const [changed, setChanged] = useState<Pins>();
+  const { value: loaded } = useAnswer(
+    async (signal) => (open.isFile ? undefined : pinsOf(open.id, signal)),
+    [open.id],
+    { inBackground: true, deferred: true },
+  );
+  const { pins = [], maxPins = 1, maxBytes = 1 } = changed ?? loaded ?? {};
   const services = useMemo(() => servicesIn(trace).length, [trace]);
   return (
     <section class="heading">
@@ -105,8 +115,23 @@ export function TraceHeading({ open, request, errors, handled, added, genAi, onE
             Compare
           </a>
         )}
+        {!open.isFile && maxPins > 0 && maxBytes > 0 && (
+          <PinButton ids={[open.id]} label={pins.length > 0 ? 'Pin again' : 'Pin'} look="quiet" onDone={setChanged} />
+        )}
+        {pins.length > 0 && <UnpinButton id={open.id} onDone={setChanged} />}
         {!open.isFile && <Download id={open.id} onOutcome={setNotSaved} />}
       </div>
+      {pins.length > 0 && (
+        <p class="note pinned">
+          <a href={linkTo({ p: 'pins' })}>Pinned</a>{' '}
+          {pins
+            .filter(({ pinnedUnixMs }) => pinnedUnixMs)
+            .map(({ pinnedBy, pinnedUnixMs, note }) =>
+              visible(`by ${pinnedBy} at ${time(pinnedUnixMs!)}${note && `: ${note}`}`),
+            )
+            .join(' · ')}
+        </p>
+      )}
       {notSaved !== undefined && <Problem failure={`Not downloaded: ${(notSaved as Error).message}`} />}
     </section>
   );

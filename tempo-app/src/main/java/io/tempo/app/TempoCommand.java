@@ -6,6 +6,7 @@ import io.tempo.app.export.ExportCommand;
 import io.tempo.app.export.ImportCommand;
 import io.tempo.app.loadgen.LoadGenCommand;
 import io.tempo.app.process.TempoProcess;
+import io.tempo.app.query.PinCommand;
 import io.tempo.app.query.QueryCommand;
 import io.tempo.app.query.StatusCommand;
 import io.tempo.app.redact.RedactCommand;
@@ -37,6 +38,7 @@ final class TempoCommand implements Callable<Integer> {
                     QueryCommand.class,
                     StatusCommand.class,
                     BlocksCommand.class,
+                    PinCommand.class,
                     RedactCommand.class,
                     ExportCommand.class,
                     ImportCommand.class,

@@ -182,7 +182,8 @@ class ArchitectureTest {
     @Test
     void storageHasLayers() {
         mayUse("core.storage", "core.storage");
-        mayUse("core.storage.blocks", "core.storage", "core.storage", "core.storage.blocks..");
+        mayUse("core.storage.blocks", "core.storage", "core.storage", "core.storage.blocks..", "core.storage.pins");
+        mayUse("core.storage.pins", "core.storage", "core.storage");
         mayUse("core.storage.lease", "core.storage", "core.storage");
     }
 

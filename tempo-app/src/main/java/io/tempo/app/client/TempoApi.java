@@ -29,6 +29,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /** A client of the HTTP API. */
@@ -160,6 +161,20 @@ public final class TempoApi implements AutoCloseable {
     }
 
     /**
+     * Sends a DELETE request and waits for the response.
+     *
+     * @param ifConflict decides after a 409 whether the request is repeated with {@code force=true}
+     * @throws CommandFailedException as {@link #get}
+     */
+    public Answer delete(ApiRequest request, BooleanSupplier ifConflict) throws CommandFailedException {
+        HttpResponse<byte[]> response = exchange(prototype.copy().DELETE(), request);
+        if (response.statusCode() == 409 && ifConflict.getAsBoolean()) {
+            response = exchange(prototype.copy().DELETE(), request.with("force", true));
+        }
+        return answer(checked(response));
+    }
+
+    /**
      * Posts an OTLP request to the client's own address. While the server refuses temporarily, it
      * is sent again, for up to the timeout.
      *
@@ -258,7 +273,11 @@ public final class TempoApi implements AutoCloseable {
 
     private HttpResponse<byte[]> send(HttpRequest.Builder builder, ApiRequest request)
             throws CommandFailedException {
-        HttpResponse<byte[]> response = exchange(builder, request);
+        return checked(exchange(builder, request));
+    }
+
+    private HttpResponse<byte[]> checked(HttpResponse<byte[]> response)
+            throws CommandFailedException {
         if (response.statusCode() == 429 || response.statusCode() / 100 == 5) {
             throw new UnavailableException(refusal(response));
         }

@@ -2,12 +2,17 @@ package io.tempo.app.process;
 
 import io.tempo.app.ui.Settings;
 import io.tempo.app.ui.WebUi;
+import io.tempo.backend.redaction.Redactions;
+import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.core.config.Config;
+import io.tempo.core.config.schema.HostName;
 import io.tempo.core.server.CrossOrigin;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.storage.lease.SharedState;
 import io.tempo.distributor.FileConversion;
 import io.tempo.querier.api.QueryApi;
+import io.tempo.querier.api.pins.PinRules;
 import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.ResultCache;
 import io.tempo.querier.frontend.queue.FrontendMetrics;
@@ -60,6 +65,11 @@ final class FrontendApi {
                         new QueriesInProgress(config.server().gracefulShutdownTimeout()));
         String prefix = config.httpApiPrefix() + "/api/";
         api.register(shell.http(), config.httpApiPrefix());
+        PinRules pinRules =
+                new PinRules(
+                        tenant -> shell.tenants().overrides().forTenant(tenant).pins(),
+                        redactions(shell, store)::version);
+        api.registerPins(shell.http(), config.httpApiPrefix(), store.pins(), pinRules);
         FileConversion.register(shell.http(), config.httpApiPrefix(), frontend.answerBudget());
         queries.watch(shell.http(), prefix);
         shell.http().decoratorUnder(prefix, CrossOrigin.forQueries(config.queryFrontend().cors()));
@@ -70,5 +80,16 @@ final class FrontendApi {
         AlertsPart.add(shell, frontend, blocks);
         shell.grpc(server -> api.registerStreams(server, config.httpApiPrefix()));
         shell.grpc(server -> queries.watchStreams(server, config.httpApiPrefix()));
+    }
+
+    /** The redactions as they are in the store, whichever process carries them out. */
+    static Redactions redactions(Shell shell, BlockStore store) {
+        SharedState state =
+                new SharedState(
+                        store.objects(),
+                        BackendScheduler.STATE,
+                        "query-frontend " + HostName.get(),
+                        shell.clock());
+        return Redactions.of(state, store.objects(), shell.clock());
     }
 }

@@ -4,14 +4,10 @@ import io.tempo.app.cluster.Probes;
 import io.tempo.app.status.PartitionPages;
 import io.tempo.app.status.RingMetrics;
 import io.tempo.backend.redaction.RedactionApi;
-import io.tempo.backend.redaction.Redactions;
-import io.tempo.backend.scheduler.BackendScheduler;
 import io.tempo.core.config.Config;
-import io.tempo.core.config.schema.HostName;
 import io.tempo.core.ingest.kafka.PartitionOwners;
 import io.tempo.core.storage.blocks.BlockList;
 import io.tempo.core.storage.blocks.BlockStore;
-import io.tempo.core.storage.lease.SharedState;
 import io.tempo.querier.frontend.queue.FrontendMetrics;
 import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.remote.JobServer;
@@ -43,13 +39,7 @@ final class QueryFrontendProcess implements Composition {
                                 server, queue, config.server().grpcServerMaxRecvMsgSize()));
         RecentSource recent = new RecentSource.Partitions(owners::ownership);
         FrontendApi.add(shell, recent, store, blocks, queue, metrics);
-        SharedState state =
-                new SharedState(
-                        store.objects(),
-                        BackendScheduler.STATE,
-                        "query-frontend " + HostName.get(),
-                        shell.clock());
-        new RedactionApi(Redactions.of(state, store.objects(), shell.clock()))
+        new RedactionApi(FrontendApi.redactions(shell, store))
                 .register(shell.http(), config.httpApiPrefix());
         RingMetrics.bind(owners, shell.metrics());
         PartitionPages pages = shell.partitionPages();

@@ -3,6 +3,7 @@ package io.tempo.app.query;
 import io.tempo.app.client.ConnectionOptions;
 import io.tempo.app.client.TempoApi;
 import io.tempo.app.terminal.CommandFailedException;
+import io.tempo.app.terminal.Confirmation;
 import io.tempo.app.terminal.DisplayOptions;
 import io.tempo.app.terminal.Notices;
 import io.tempo.app.terminal.Terminal;
@@ -84,6 +85,11 @@ abstract class ClientCommand implements Callable<Integer> {
             }
         }
         return ascii.toString();
+    }
+
+    /** See {@link Confirmation#ask}. */
+    final boolean confirms(String question, String withoutTerminal) {
+        return Confirmation.ask(spec.commandLine(), question, withoutTerminal);
     }
 
     /** The command line is wrong. */

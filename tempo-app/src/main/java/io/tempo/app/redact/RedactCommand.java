@@ -11,6 +11,7 @@ import io.tempo.app.client.TempoApi;
 import io.tempo.app.query.TypedQuery;
 import io.tempo.app.terminal.Cells;
 import io.tempo.app.terminal.CommandFailedException;
+import io.tempo.app.terminal.Confirmation;
 import io.tempo.app.terminal.ExitCodes;
 import io.tempo.app.terminal.Notices;
 import io.tempo.app.terminal.QueryFileOption;
@@ -25,14 +26,11 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-import java.io.Console;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
@@ -42,7 +40,7 @@ import java.util.concurrent.TimeUnit;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Removes traces permanently, from all blocks and from recent data.",
+            "Removes traces permanently, from all blocks, recent data and pins.",
             "Without arguments it lists the redactions and their progress."
         })
 public final class RedactCommand implements Callable<Integer> {
@@ -142,17 +140,10 @@ public final class RedactCommand implements Callable<Integer> {
     }
 
     private boolean isConfirmed() {
-        Console console =
-                Optional.ofNullable(System.console())
-                        .filter(Console::isTerminal)
-                        .orElseThrow(
-                                () ->
-                                        new ParameterException(
-                                                spec.commandLine(),
-                                                "redacted traces cannot be restored: add --yes, or"
-                                                        + " count them with --dry-run"));
-        String answer = console.readLine("Redacted traces cannot be restored. Remove them? [y/N] ");
-        return answer != null && answer.strip().toLowerCase(Locale.ROOT).startsWith("y");
+        return Confirmation.ask(
+                spec.commandLine(),
+                "Redacted traces cannot be restored. Remove them?",
+                "redacted traces cannot be restored: add --yes, or count them with --dry-run");
     }
 
     private static void list(TempoApi api, PrintWriter out) throws CommandFailedException {

@@ -3,8 +3,10 @@ package io.tempo.backend.redaction;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 
+import io.tempo.backend.job.TraceList;
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.core.json.Json;
+import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.NoSuchObjectException;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.blocks.BlockFiles;
@@ -12,7 +14,10 @@ import io.tempo.core.storage.blocks.BlockStore;
 
 import java.io.IOException;
 import java.time.DateTimeException;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
 
 /**
  * Stores the ids or the query of each open redaction in {@code <tenant>/<id>/redaction.json}.
@@ -52,6 +57,21 @@ public final class RedactionSelectors {
                 | DateTimeException e) {
             return Optional.empty();
         }
+    }
+
+    /** Those of some traces that a redaction names, or that its search has found so far. */
+    public Set<TraceId> chosen(Redaction redaction, TraceSelector traces, Set<TraceId> candidates)
+            throws IOException {
+        Set<TraceId> chosen = new HashSet<>();
+        if (!traces.needsSearch()) {
+            traces.traceIds().stream().filter(candidates::contains).forEach(chosen::add);
+        } else if (!candidates.isEmpty()) {
+            for (UUID list : redaction.lists()) {
+                chosen.addAll(
+                        TraceList.read(objects, redaction.tenant(), list, candidates::contains));
+            }
+        }
+        return chosen;
     }
 
     /** Deletes the selector of a redaction, if it exists, and its version in a versioned bucket. */

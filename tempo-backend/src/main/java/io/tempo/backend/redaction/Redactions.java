@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.ObjectStore;
 import io.tempo.core.storage.UnsupportedConditionException;
 import io.tempo.core.storage.lease.SharedState;
@@ -21,6 +22,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -130,6 +132,39 @@ public final class Redactions {
      */
     public List<Redaction> of(TenantId tenant) throws IOException {
         return matching(redaction -> redaction.tenant().equals(tenant));
+    }
+
+    /**
+     * For a process that stores a copy of a trace outside the blocks. If it gets the same result
+     * before it reads the trace and after it has stored the copy, no redaction can have missed the
+     * copy: one that is submitted later finds it in the store.
+     *
+     * @return empty while a redaction may be removing the trace
+     * @throws IOException if the state or a redaction's objects cannot be read
+     */
+    public Optional<String> version(TenantId tenant, TraceId trace) throws IOException {
+        StringBuilder version = new StringBuilder();
+        for (Redaction redaction : matching(r -> r.tenant().equals(tenant) && !r.dryRun())) {
+            if (redaction.done() == null && !redaction.erased() && mayRemove(redaction, trace)) {
+                return Optional.empty();
+            }
+            version.append(redaction.id()).append(redaction.hidden());
+        }
+        return Optional.of(version.toString());
+    }
+
+    private boolean mayRemove(Redaction redaction, TraceId trace) throws IOException {
+        TraceSelector traces = redaction.traces();
+        if (traces == null) {
+            return true;
+        }
+        if (traces.keepLaterSpans() && redaction.hidden() != null) {
+            return false;
+        }
+        if (traces.needsSearch() && redaction.search() != Redaction.Search.COMPLETE) {
+            return traces.query() != null || traces.traceIds().contains(trace);
+        }
+        return !selectors.chosen(redaction, traces, Set.of(trace)).isEmpty();
     }
 
     /** One of the redactions {@linkplain #of(TenantId) of a tenant}. */

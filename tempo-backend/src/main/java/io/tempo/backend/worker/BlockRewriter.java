@@ -7,6 +7,7 @@ import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.BlockJobResult;
 import io.tempo.backend.job.ExpiredTraces;
 import io.tempo.backend.job.TraceChoice;
+import io.tempo.backend.job.TraceList;
 import io.tempo.core.block.BlockLineage;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
@@ -166,7 +167,19 @@ public final class BlockRewriter {
     }
 
     private DropFilter filter(BlockJob job, TraceChoice traces) throws IOException {
-        return traces.filter(list -> TraceList.read(store, job.tenant(), list, job.inputs()));
+        return traces.filter(
+                list ->
+                        TraceList.read(
+                                store.objects(), job.tenant(), list, id -> mayHave(job, id)));
+    }
+
+    private boolean mayHave(BlockJob job, TraceId id) throws IOException {
+        for (BlockMeta block : job.inputs()) {
+            if (store.mayContain(block, id)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** A filter that judges traces together with their fragments in other blocks. */
@@ -273,7 +286,7 @@ public final class BlockRewriter {
             }
         }
         if (!found.isEmpty()) {
-            TraceList.write(store, job.tenant(), job.output(), found);
+            TraceList.write(store.objects(), job.tenant(), job.output(), found);
         }
         return new BlockJobResult.Unchanged(found.size());
     }

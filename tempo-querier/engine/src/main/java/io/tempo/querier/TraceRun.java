@@ -3,7 +3,6 @@ package io.tempo.querier;
 import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockReader;
-import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.memory.MemoryCategory;
@@ -25,8 +24,6 @@ import io.tempo.querier.job.TraceOutline;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -198,18 +195,9 @@ final class TraceRun {
     }
 
     private void add(SpanColumns part, Task.ReadTrace read) {
-        SpanFilter filter = read.filter();
         TraceLayout layout = TraceLayout.of(part);
-        int[] wanted = Arrays.copyOf(layout.spans, layout.spanCount);
-        if (filter != SpanFilter.ALL) {
-            BitSet matches = filter.matches(part, job::isCancelled);
-            // The span of a log record may match in another fragment.
-            wanted =
-                    Arrays.stream(wanted)
-                            .filter(span -> matches.get(span) || LoggedExceptions.isSpan(part, span))
-                            .toArray();
-            isFiltered |= wanted.length < layout.spanCount;
-        }
+        int[] wanted = read.filter().toRead(part, layout, job::isCancelled);
+        isFiltered |= wanted.length < layout.spanCount;
         SpanPage page = SpanPage.of(part, wanted, read.begin(), next(), maxBytes(read));
         page.next().ifPresent(skipped::add);
         wanted = page.spans();

@@ -45,6 +45,17 @@ class IncidentReportTest {
                 browser.click("button", "Download report");
                 String id = browser.address().replaceAll(".*incident=([^&]+).*", "$1");
                 file = browser.saved(folder.resolve("incident-" + id + ".html"));
+
+                browser.see(".pin-offer", "3 example traces");
+                browser.click("button", "Pin the examples");
+                browser.click("dialog.pinning .main", "Pin");
+                browser.click(".pin-offer a", "3 example traces pinned");
+                browser.see("main", "3 of 1,000 pins");
+                browser.see("tbody", "Incident " + id);
+                for (var links : browser.links("tbody tr")) {
+                    String trace = links.get(1).getLast().replaceFirst(".*id=", "");
+                    assertThat(file).content().contains("id=" + trace);
+                }
             }
         }
         assertThat(Files.readString(file)).doesNotContain("url(", "@import");

@@ -81,6 +81,7 @@ final class AccessTest {
                     Map.entry("GET /metrics", Access.METRICS),
                     Map.entry("\\w+ /(api/redactions.*|.*/SubmitRedaction)", Access.ADMIN),
                     Map.entry("(POST|PATCH|DELETE) /api/overrides", Access.ADMIN),
+                    Map.entry("(POST|DELETE) /api/pins/x", Access.ADMIN_OR_READ),
                     Map.entry("GET /usage_metrics", Access.READ),
                     Map.entry("\\w+ /live-store/prepare-.*", Access.OPERATOR),
                     Map.entry("\\w+ /api/mcp", Access.MCP),
@@ -99,7 +100,9 @@ final class AccessTest {
     private record Caller(String name, String secret, boolean known, Set<Access> allowed) {
 
         String expected(Access access) {
-            if (access == Access.OPEN || allowed.contains(access)) {
+            // By default, the role read may not pin.
+            Access needed = access == Access.ADMIN_OR_READ ? Access.ADMIN : access;
+            if (access == Access.OPEN || allowed.contains(needed)) {
                 return "admitted";
             }
             return known && access != Access.INTERNAL ? "forbidden" : "unauthenticated";

@@ -27,11 +27,14 @@ import java.util.Set;
 record QueryInterfaces(
         long start, long end, String trace, String incident, String group, String plan) {
 
-    /** Routes, tools and commands whose results do not come from stored traces. */
+    /** Routes, tools and commands whose results do not come from blocks or recent data. */
     static final Set<String> EXEMPT =
             Set.of(
                     "/api/echo",
                     "/api/convert",
+                    "/api/pins",
+                    "/api/pins/:traceID",
+                    "pin",
                     "/api/status/buildinfo",
                     "/api/status/refusals",
                     "/generator/metrics",

@@ -47,6 +47,11 @@ enum Event {
     CLEAR(1, model -> model.redactions.clear()),
     AWAIT_REDACTIONS(3, model -> model.redactions.awaitAll()),
 
+    PIN(4, model -> model.pins.pin()),
+    UNPIN(1, model -> model.pins.unpin()),
+    REDACT_PINNED(2, model -> model.pins.redactPinned()),
+    PIN_DURING_REDACTION(2, model -> model.pins.pinDuringRedaction()),
+    PIN_DURING_OTHER_CHANGES(1, model -> model.pins.pinDuringOtherChanges()),
     SET_CLOCK_AHEAD(2, model -> model.clocks.setAhead()),
     SET_CLOCK_BACK(2, model -> model.clocks.setBack()),
     CORRECT_CLOCKS(2, model -> model.clocks.correctNow()),

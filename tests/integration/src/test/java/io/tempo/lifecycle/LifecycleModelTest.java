@@ -85,6 +85,16 @@ class LifecycleModelTest {
             PASS_NEXT_EXPIRY, CHANGE_POLICY, PASS_DAYS, FAIL_TO_DELETE_ONE_BLOCK:1, CHECK_AT_REST\
             """;
 
+    /** The races of pins, and redactions of traces that only pins still have. */
+    private static final String PIN_EVENTS =
+            """
+            PIN_DURING_REDACTION:1, PIN_DURING_REDACTION:2, PIN_DURING_REDACTION:3,
+            PIN_DURING_REDACTION:4, PIN_DURING_REDACTION:5, PIN_DURING_REDACTION:6,
+            AWAIT_REDACTIONS, PIN_DURING_OTHER_CHANGES:1, CHECK_AT_REST, UNPIN, PIN:1, PIN:2, KILL,
+            PASS_UNTIL_ALL_HAS_EXPIRED, CHECK_AT_REST, REDACT_PINNED:1, REDACT_PINNED:2,
+            CHECK_AT_REST, PIN:3, CLEAR:1, CHECK_AT_REST\
+            """;
+
     private final ScenarioRunner runner = new ScenarioRunner();
 
     /** Runs a scenario. It must reach these mechanisms, without which it would test nothing. */
@@ -133,6 +143,11 @@ class LifecycleModelTest {
         check("MICROSERVICES,1,TRUNCATE_LOG_IN_REDACTION,CHECK_AT_REST", FINISHED_REDACTIONS);
         check("MONOLITHIC,1,TRUNCATE_RECEIVER_TOPIC,CHECK_AT_REST", RESUMED_AT_TRUNCATION);
 
+        check(
+                "MONOLITHIC,1," + PIN_EVENTS,
+                Mechanism.PIN_AFTER_RETENTION,
+                Mechanism.REDACTION_WITHIN_A_PINNING,
+                Mechanism.ABANDONED_PIN);
         assertThat(runner.coverage.happened()).contains(Event.values());
     }
 
@@ -163,6 +178,25 @@ class LifecycleModelTest {
         Outcome second = runner.check(Scenario.parse(scenario.toString()));
 
         assertThat(second.bucket()).isNotEmpty().isEqualTo(first.bucket());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"FOLDER", "REPLICAS", "BUCKET_LOG", "MICROSERVICES"})
+    @FullSuite
+    void pinsOutliveRetentionButNoRedaction(String mode) throws IOException {
+        check(
+                mode + ",1," + PIN_EVENTS,
+                Mechanism.PIN_AFTER_RETENTION,
+                Mechanism.REDACTION_WITHIN_A_PINNING);
+    }
+
+    @Test
+    @FullSuite
+    void replicasThatPinAtOnceKeepTheLimit() throws IOException {
+        check(
+                "REPLICAS,1,PIN_DURING_OTHER_CHANGES:1,PIN_DURING_OTHER_CHANGES:2,"
+                        + "PIN_DURING_OTHER_CHANGES:3,PIN_DURING_OTHER_CHANGES:4,CHECK_AT_REST",
+                Mechanism.CONCURRENT_PINS);
     }
 
     @Test

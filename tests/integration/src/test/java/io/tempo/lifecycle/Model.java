@@ -52,6 +52,7 @@ final class Model implements AutoCloseable {
     final ReceiverTopic topic = new ReceiverTopic(this);
     final Tempo2Blocks tempo2 = new Tempo2Blocks(this);
     final RedactionEvents redactions = new RedactionEvents(this);
+    final PinEvents pins = new PinEvents(this);
     final RetentionEvents retention = new RetentionEvents(this);
     final FaultEvents faults = new FaultEvents(this);
     final StoreEvents store = new StoreEvents(this);
@@ -166,6 +167,8 @@ final class Model implements AutoCloseable {
         return Map.of(
                 "compaction",
                 policy.overrides(),
+                "pins",
+                Map.of("max_pins", PinEvents.MAX_PINS),
                 "ingestion",
                 Map.of(
                         "rate_limit_bytes", bytesPerSecond,
@@ -333,6 +336,7 @@ final class Model implements AutoCloseable {
         }
         storage.checkErased();
         storage.checkStored();
+        pins.check();
         coverage.look(this);
     }
 

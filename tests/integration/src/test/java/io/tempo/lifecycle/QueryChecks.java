@@ -202,9 +202,11 @@ final class QueryChecks {
             ModelSpan span = visible.all.get(random.nextInt(visible.all.size()));
             Response trace = queries.lookUp(span.trace, "log_records", "spans");
             List<String> shown = StoredValues.valuesIn(trace.body().replace("no item v", ""));
-            // A lookup also reads the blocks that have expired within the last two polls.
+            // A lookup also reads the blocks that have expired within the last two polls, and pins.
             Predicate<ModelSpan> lingers =
-                    s -> shown.contains(s.value) && !model.oracle.mustBeHidden(s);
+                    s ->
+                            shown.contains(s.value)
+                                    && (!model.oracle.mustBeHidden(s) || model.pins.mayShow(s));
             comparisons.checkList(
                     "trace by ID",
                     List.of(trace),

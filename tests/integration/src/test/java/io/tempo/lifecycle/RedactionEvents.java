@@ -46,13 +46,15 @@ final class RedactionEvents {
      * A redaction that is not done yet.
      *
      * @param matches the spans by which it certainly selects their traces
+     * @param pinned those of them that it finds in pins, even if they have expired
      */
     private record Open(
             String tenant,
             String id,
             Predicate<ModelSpan> selects,
             List<ModelSpan> matches,
-            boolean isById) {}
+            boolean isById,
+            List<ModelSpan> pinned) {}
 
     RedactionEvents(Model model) {
         this.model = model;
@@ -74,17 +76,32 @@ final class RedactionEvents {
             return false;
         }
         List<ModelSpan> recent = stored.subList(Math.max(0, stored.size() - 30), stored.size());
-        List<ModelTrace> traces =
+        redactTraces(
+                tenant,
                 List.of(
                         model.pick(recent).trace,
                         model.pick(recent).trace,
-                        model.pick(stored).trace);
+                        model.pick(stored).trace));
+        return true;
+    }
+
+    void redactTraces(String tenant, List<ModelTrace> traces) {
+        prepare();
         ObjectNode request = JsonNodeFactory.instance.objectNode();
         traces.stream()
                 .distinct()
                 .forEach(trace -> request.withArrayProperty("traceIds").add(trace.id));
         submit(tenant, request, span -> traces.contains(span.trace));
-        return true;
+    }
+
+    /** Redacts the trace of a span by a query. */
+    void redactSpan(ModelSpan span) {
+        prepare();
+        String query = "{ span.value = \"%s\" }".formatted(span.value);
+        submit(
+                span.trace.tenant,
+                JsonNodeFactory.instance.objectNode().put("query", query),
+                span::equals);
     }
 
     void redactUser() {
@@ -182,7 +199,10 @@ final class RedactionEvents {
                 span.state = span.state == State.STORED ? State.IN_DOUBT : span.state;
             }
         }
-        open.add(new Open(tenant, id, selects, certain, isById));
+        List<ModelSpan> pinned =
+                new ArrayList<>(certain.stream().filter(model.pins::keeps).toList());
+        open.add(new Open(tenant, id, selects, certain, isById, pinned));
+        matches.forEach(match -> model.pins.release(match.trace));
         model.coverage.addIf(
                 model.clocks.wasJustSetBack(), Mechanism.REDACTION_AFTER_CLOCK_WAS_SET_BACK);
 
@@ -232,17 +252,27 @@ final class RedactionEvents {
         }
     }
 
-    /** A query finds the rest of a trace only while the matching span has not expired. */
+    /**
+     * A query finds the rest of a trace only while the matching span has not expired, or is pinned.
+     */
     private void reach(Open redaction, State state) {
         hiding.add(redaction.id);
         for (ModelSpan match : redaction.matches) {
-            boolean whole = redaction.isById || !model.oracle.mayHaveExpired(match);
+            boolean whole =
+                    redaction.isById
+                            || redaction.pinned.contains(match)
+                            || !model.oracle.mayHaveExpired(match);
             for (ModelSpan span : whole ? match.trace.sentSpans() : List.of(match)) {
                 if (span.state != State.ERASED && !span.keptBy.equals(redaction.id)) {
                     span.state = state;
                 }
             }
         }
+    }
+
+    /** An open redaction may not have searched the pins of a trace yet. */
+    void unpinned(ModelTrace trace) {
+        open.forEach(redaction -> redaction.pinned.removeIf(span -> span.trace.equals(trace)));
     }
 
     /** Whether an open redaction would also remove a trace that is sent again. */

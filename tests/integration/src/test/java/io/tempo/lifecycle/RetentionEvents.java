@@ -243,8 +243,11 @@ final class RetentionEvents {
         return key.startsWith("@peers/");
     }
 
-    /** Without the lists of deleted blocks, of which each tenant keeps one a day for 90 days. */
+    /**
+     * Without pins, and the lists of deleted blocks, of which each tenant keeps one a day for 90
+     * days.
+     */
     private List<String> objects() {
-        return model.keys("").stream().filter(key -> !key.startsWith("@deleted/")).toList();
+        return model.keys("").stream().filter(key -> !key.matches("@(deleted|pins)/.*")).toList();
     }
 }

@@ -82,6 +82,9 @@ final class StorageChecks {
 
     /** The cases of "When nothing is deleted" in {@code docs/retention.md}. */
     private boolean mayStillHave(String file, ModelSpan span) {
+        if (file.startsWith("@pins/")) {
+            return model.pins.mayHave(file, span);
+        }
         if (span.state == ModelSpan.State.ERASED) {
             return model.redactions.hasNotReached(file);
         }

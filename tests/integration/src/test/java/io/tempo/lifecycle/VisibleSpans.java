@@ -80,7 +80,9 @@ final class VisibleSpans {
                 model.coverage.addIf(
                         span.isLogRecord && span.parent.state == State.UNSENT,
                         Mechanism.LOOKUP_OF_RECORD_WITHOUT_SPAN);
-                counts.put(span.value, trace.body().contains(span.value) ? 1.0 : 0);
+                boolean isOnlyPinned = model.pins.mayShow(span) && oracle.mustBeHidden(span);
+                counts.put(
+                        span.value, trace.body().contains(span.value) && !isOnlyPinned ? 1.0 : 0);
                 // A lookup also reads the blocks that have just expired.
                 if (!oracle.mustBeVisible(span)) {
                     unknown.add(span);

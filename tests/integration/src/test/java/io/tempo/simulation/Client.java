@@ -16,6 +16,8 @@ import java.net.URLEncoder;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.StringJoiner;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
 
 /** Sends HTTP requests to one port of a simulated process. */
 public final class Client {
@@ -79,17 +81,70 @@ public final class Client {
         for (int i = 0; i < parameters.length; i += 2) {
             url.add(parameters[i] + "=" + URLEncoder.encode(parameters[i + 1].toString(), UTF_8));
         }
-        return simulation.callIn(process, () -> send(url.toString(), "", new byte[0]));
+        return simulation.callIn(process, () -> send("GET", url.toString(), "", new byte[0]));
     }
 
     public Response post(String path, String contentType, byte[] body) {
-        return simulation.callIn(process, () -> send(path, contentType, body));
+        return simulation.callIn(process, () -> send("POST", path, contentType, body));
     }
 
-    private Response send(String path, String contentType, byte[] body) {
+    public Response delete(String path) {
+        return simulation.callIn(process, () -> send("DELETE", path, "", new byte[0]));
+    }
+
+    /**
+     * Sends a POST request, whose thread in the server stands still before its first matching
+     * request to the store while the test does something else. Cancels planned crashes of the
+     * process.
+     *
+     * @param meanwhile does not run unless there is such a request
+     */
+    public Response postHeldAt(
+            String path, byte[] json, BiPredicate<String, String> request, Runnable meanwhile) {
+        CompletableFuture<Void> reached = new CompletableFuture<>();
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        CompletableFuture<Response> response = new CompletableFuture<>();
+        process.resume();
+        process.holdWith(
+                (operation, key) -> {
+                    if (request.test(operation, key) && reached.complete(null)) {
+                        released.join();
+                    }
+                });
+        simulation.callIn(
+                process,
+                () -> {
+                    var _ =
+                            response.completeAsync(
+                                    () -> send("POST", path, "application/json", json),
+                                    Thread.ofPlatform().daemon()::start);
+                    return CompletableFuture.anyOf(reached, response).join();
+                });
+        process.holdWith((_, _) -> {});
+        try {
+            if (reached.isDone()) {
+                meanwhile.run();
+            }
+        } finally {
+            simulation.callIn(
+                    process,
+                    () -> {
+                        released.complete(null);
+                        return response.join();
+                    });
+        }
+        return response.join();
+    }
+
+    public SimulatedProcess process() {
+        return process;
+    }
+
+    private Response send(String method, String path, String contentType, byte[] body) {
         try {
             URI uri = URI.create("http://127.0.0.1:" + port + path);
             HttpURLConnection http = (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
+            http.setRequestMethod(method);
             http.setReadTimeout(HANG_MILLIS);
             http.setRequestProperty("X-Scope-OrgID", tenant);
             // The server's timeouts are in real time, and the machine may be busy.

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 
@@ -38,6 +39,7 @@ public final class SimulatedProcess {
     private TempoProcess server;
     private volatile BiPredicate<String, String> crashPoint = (_, _) -> false;
     private volatile BiPredicate<String, String> pausePoint = (_, _) -> false;
+    private volatile BiConsumer<String, String> hold = (_, _) -> {};
     private volatile boolean paused;
 
     /** The disk at the moment of the kill; null while the process is alive. */
@@ -169,7 +171,13 @@ public final class SimulatedProcess {
         crashPoint = (_, _) -> false;
     }
 
+    /** Sets an action that may block each request to the store. */
+    void holdWith(BiConsumer<String, String> action) {
+        hold = action;
+    }
+
     private void beforeRequest(String operation, String key) throws IOException {
+        hold.accept(operation, key);
         if (WRITES.contains(operation) && !simulation.isInCall()) {
             throw simulation.escaped("writes " + key);
         }

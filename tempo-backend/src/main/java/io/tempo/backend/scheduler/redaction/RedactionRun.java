@@ -2,6 +2,7 @@ package io.tempo.backend.scheduler.redaction;
 
 import io.tempo.backend.job.BlockJob;
 import io.tempo.backend.job.FoundTraces;
+import io.tempo.backend.job.TraceList;
 import io.tempo.backend.job.TraceSelector;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.redaction.Redaction.Search;
@@ -21,6 +22,7 @@ import io.tempo.core.model.TraceId;
 import io.tempo.core.storage.blocks.CompactedBlock;
 import io.tempo.core.storage.blocks.KnownBlocks;
 import io.tempo.core.storage.blocks.TenantBlocks;
+import io.tempo.core.storage.pins.Pin;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +38,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
@@ -44,9 +47,9 @@ import java.util.stream.Collectors;
  *
  * <ol>
  *   <li>the spans that were recent at the time of the request are in stored blocks;
- *   <li>a query or a time range is evaluated on whole traces, and the ids of the matching traces
- *       are stored;
- *   <li>all live and expired blocks are without the traces;
+ *   <li>a query or a time range is evaluated on whole traces, in blocks and in pins, and the ids of
+ *       the matching traces are stored;
+ *   <li>all live and expired blocks are without the traces, and their pins are deleted;
  *   <li>all processes know the new blocks: the state is {@code deleting};
  *   <li>no block, index or day file has the traces: the state is {@code done}.
  * </ol>
@@ -80,6 +83,12 @@ public final class RedactionRun {
     private volatile boolean settled;
 
     private long settledAt;
+
+    private final RedactedPins pins;
+    private boolean hasSearchedPins;
+
+    /** Why the last search of pins is incomplete. */
+    private List<String> unreadablePins = List.of();
 
     /** Null until the recent spans are marked. */
     private AwaitedLiveStores liveStores;
@@ -115,6 +124,7 @@ public final class RedactionRun {
         this.id = redaction.id();
         this.tenant = redaction.tenant();
         this.traces = traces;
+        this.pins = new RedactedPins(context.store(), tenant, traces);
         this.earlier = new EarlierBlocks(context.store().objects(), redaction);
         if (traces.keepLaterSpans()) {
             earlier.load();
@@ -195,6 +205,13 @@ public final class RedactionRun {
         if (obstacle.isPresent()) {
             return obstacle;
         }
+        if (!hasSearchedPins && (isSearching(redaction) || redaction.dryRun())) {
+            searchPins(redaction);
+            return Optional.empty();
+        }
+        if (!unreadablePins.isEmpty() && redaction.search() == Search.INCOMPLETE) {
+            unreadablePins = pins.search().unreadable();
+        }
         KnownBlocks known;
         boolean examined;
         synchronized (parts.jobLock()) {
@@ -205,6 +222,9 @@ public final class RedactionRun {
         if (!known.missing().isEmpty()) {
             // Other processes may know the missing blocks, and find the traces there.
             return Optional.of(Redaction.BLOCKED + describe(known.missing()));
+        }
+        if (examined && !unreadablePins.isEmpty()) {
+            return Optional.of(Redaction.BLOCKED + unreadablePins.getFirst());
         }
         if (examined) {
             noteEarlierBlocks();
@@ -229,6 +249,33 @@ public final class RedactionRun {
         return redaction.hidden() == null || redaction.rewritten() == null
                 ? hide(redaction)
                 : erase(redaction, own);
+    }
+
+    /** Adds the matching pinned traces to those found in blocks, so that both lose them all. */
+    private void searchPins(Redaction redaction) throws IOException {
+        RedactedPins.Found found = pins.search();
+        if (redaction.dryRun()) {
+            if (!found.unreadable().isEmpty()) {
+                warn(redaction, found.unreadable().getFirst());
+            }
+            change(r -> r.withFound(found.traces().size()));
+        } else if (!found.traces().isEmpty()) {
+            UUID list = UUID.randomUUID();
+            TraceList.write(context.store().objects(), tenant, list, found.traces());
+            change(r -> r.withList(list));
+        }
+        unreadablePins = found.unreadable();
+        hasSearchedPins = true;
+    }
+
+    /** Returns whether there were such pins; the state is then {@code rewriting} again. */
+    private boolean deletePins(Redaction redaction, Predicate<Pin> which) throws IOException {
+        stateStore.check();
+        int found = pins.delete(redaction, which);
+        if (found > 0) {
+            change(r -> r.withFound(found));
+        }
+        return found > 0;
     }
 
     private void watchLiveStores(Redaction redaction) {
@@ -316,6 +363,7 @@ public final class RedactionRun {
             return false;
         }
         List<String> missing = known.missing();
+        boolean isComplete = missing.isEmpty() && unreadablePins.isEmpty();
         if (redaction.dryRun()) {
             if (!skipped.isEmpty()) {
                 warn(
@@ -328,8 +376,9 @@ public final class RedactionRun {
             }
             change(r -> (missing.isEmpty() ? r : r.withWarning(describe(missing))).asErased());
         } else if (isSearching(redaction)) {
-            continueWith(missing.isEmpty() ? Search.COMPLETE : Search.INCOMPLETE);
-        } else if (redaction.search() == Search.INCOMPLETE && missing.isEmpty()) {
+            continueWith(isComplete ? Search.COMPLETE : Search.INCOMPLETE);
+        } else if (redaction.search() == Search.INCOMPLETE && isComplete) {
+            hasSearchedPins = false;
             continueWith(Search.OPEN);
         } else {
             return true;
@@ -358,6 +407,7 @@ public final class RedactionRun {
             if (obstacle.isPresent()) {
                 return obstacle;
             }
+            deletePins(redaction, _ -> true);
             parts.local().addLaterCopies(redaction);
             parts.refresh().run(); // writes the tenant index that other processes read
             change(r -> r.rewrittenAt(context.clocks().now()));
@@ -427,7 +477,9 @@ public final class RedactionRun {
         if (obstacle.isEmpty() && own.purged()) {
             obstacle = parts.indexes().erase(tenant, clean);
         }
-        if (obstacle.isEmpty() && own.purged()) {
+        // A process that crashed while it was pinning may have left spans since.
+        Predicate<Pin> late = pin -> !traces.keepLaterSpans() || !pin.isCommitted();
+        if (obstacle.isEmpty() && own.purged() && !deletePins(redaction, late)) {
             change(r -> round.equals(r.rewritten()) ? r.asErased() : r);
         }
         return obstacle;

@@ -133,6 +133,7 @@ public final class Retention {
             deletedAt = context.clocks().nanos();
             context.metrics().retained(deletedAt - began);
             new DeletedBlocks(context.store().objects()).prune(now);
+            context.store().pins().deleteAbandoned(context.clocks().monotonic());
         }
     }
 

@@ -20,7 +20,8 @@ public record Limits(
         List<String> forwarders,
         Global global,
         Storage storage,
-        CostAttribution costAttribution) {
+        CostAttribution costAttribution,
+        Pins pins) {
 
     public static Limits of(Section s) {
         return new Limits(
@@ -31,7 +32,8 @@ public record Limits(
                 s.texts("forwarders"),
                 Global.of(s.section("global")),
                 Storage.of(s.section("storage")),
-                CostAttribution.of(s.section("cost_attribution")));
+                CostAttribution.of(s.section("cost_attribution")),
+                Pins.of(s.section("pins")));
     }
 
     /**
@@ -294,6 +296,19 @@ public record Limits(
 
         public static CostAttribution of(Section s) {
             return new CostAttribution(s.integer("max_cardinality"), s.textMap("dimensions"));
+        }
+    }
+
+    /**
+     * Pinned traces. A limit of 0 turns pinning off.
+     *
+     * @param allowReadRole whether the role {@code read} may pin and unpin, besides {@code admin}
+     */
+    public record Pins(int maxPins, long maxBytes, boolean allowReadRole) {
+
+        public static Pins of(Section s) {
+            return new Pins(
+                    s.integer("max_pins"), s.number("max_bytes"), s.bool("allow_read_role"));
         }
     }
 }

@@ -147,12 +147,25 @@ public final class TraceCombiner {
 
     /** The whole trace. Ends the use of this combiner. */
     public TracesData result() {
+        join();
+        SharedSpanIds.separate(resources);
+        return trace();
+    }
+
+    /**
+     * As {@link #result}, but span ids are still as they came, so that it can be stored and be
+     * combined with the same spans again.
+     */
+    public TracesData copy() {
+        join();
+        return trace();
+    }
+
+    private void join() {
         if (hasSpanParts) {
             SpanParts.join(resources);
         }
         sort();
-        SharedSpanIds.separate(resources);
-        return trace();
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.tempo.core.auth;
 
+import static java.util.Collections.disjoint;
 import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toUnmodifiableSet;
 
@@ -57,14 +58,13 @@ public record Identity(String name, List<Grant> grants, String claims) {
         this(name, List.of(new Grant(tenants, roles)), "");
     }
 
-    /** This identity with only the grants that have a role. Check tenants on the result. */
-    public Identity in(Role role) {
-        return grants.stream().allMatch(grant -> grant.roles().contains(role))
-                ? this
-                : new Identity(
-                        name,
-                        grants.stream().filter(g -> g.roles().contains(role)).toList(),
-                        claims);
+    /**
+     * This identity with only the grants that have one of some roles. Check tenants on the result.
+     */
+    public Identity in(Role... roles) {
+        List<Role> any = List.of(roles);
+        List<Grant> kept = grants.stream().filter(g -> !disjoint(g.roles(), any)).toList();
+        return kept.size() == grants.size() ? this : new Identity(name, kept, claims);
     }
 
     /** The tenants for which the token has any role. */

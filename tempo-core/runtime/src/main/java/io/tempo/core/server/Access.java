@@ -43,6 +43,11 @@ public enum Access implements Function<HttpService, HttpService> {
     ADMIN,
 
     /**
+     * As {@link #ADMIN}, but also admits the role {@code read}. The service decides whether that is
+     * enough for the tenant, with {@link Requester#requireAdmin}.
+     */
+    ADMIN_OR_READ,
+    /**
      * Shows or controls the whole process: requires the admin role, with multitenancy for all
      * tenants. A link on any page can cause a GET, so a route that changes something must not
      * accept that method.

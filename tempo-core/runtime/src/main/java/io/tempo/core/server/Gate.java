@@ -221,7 +221,7 @@ public final class Gate implements DecoratingHttpServiceFunction {
                                     + " does not name");
                 }
             }
-            case ADMIN, OPERATOR -> {
+            case ADMIN, ADMIN_OR_READ, OPERATOR -> {
                 if (access == Access.OPERATOR && reads) {
                     return;
                 }
@@ -260,7 +260,7 @@ public final class Gate implements DecoratingHttpServiceFunction {
                 && switch (access) {
                     case OPEN, INTERNAL -> false;
                     case METRICS -> rules.protectMetrics();
-                    case WRITE, READ, MCP, ADMIN, OPERATOR -> true;
+                    case WRITE, READ, MCP, ADMIN, ADMIN_OR_READ, OPERATOR -> true;
                 };
     }
 

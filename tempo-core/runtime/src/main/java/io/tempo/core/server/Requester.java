@@ -42,7 +42,7 @@ public final class Requester {
             RequestHeaders headers) {
         this.access = access;
         this.token = identity;
-        this.identity = identity.map(all -> all.in(role(access)));
+        this.identity = identity.map(all -> all.in(roles(access)));
         this.multitenancy = multitenancy;
         this.named =
                 multitenancy
@@ -83,7 +83,7 @@ public final class Requester {
             return;
         }
         if (identity.get().grants().isEmpty()) {
-            throw denied("token " + caller() + " does not have the role " + role(access));
+            throw denied("token " + caller() + " does not have the role " + roles(access)[0]);
         }
         if (multitenancy && (access == Access.OPERATOR || access == Access.METRICS)) {
             if (!identity.get().hasAllTenants()) {
@@ -109,13 +109,26 @@ public final class Requester {
         }
     }
 
-    private static Role role(Access access) {
+    private static Role[] roles(Access access) {
         return switch (access) {
-            case WRITE -> Role.WRITE;
-            case READ, MCP, METRICS -> Role.READ;
-            case ADMIN, OPERATOR -> Role.ADMIN;
+            case WRITE -> new Role[] {Role.WRITE};
+            case READ, MCP, METRICS -> new Role[] {Role.READ};
+            case ADMIN, OPERATOR -> new Role[] {Role.ADMIN};
+            case ADMIN_OR_READ -> new Role[] {Role.ADMIN, Role.READ};
             case OPEN, INTERNAL -> throw new IllegalStateException(access + " has no role");
         };
+    }
+
+    /**
+     * Checks that the request's token, if it needs one, has the role {@code admin} for a tenant.
+     *
+     * @throws RequestException PERMISSION_DENIED
+     */
+    public void requireAdmin(TenantId tenant) throws RequestException {
+        if (token.isPresent() && !token.get().in(Role.ADMIN).has(tenant)) {
+            throw denied(
+                    "token " + caller() + " does not have the role admin for tenant " + tenant);
+        }
     }
 
     private RequestException denied(String reason) {

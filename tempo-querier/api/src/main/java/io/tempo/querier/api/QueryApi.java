@@ -18,6 +18,8 @@ import io.tempo.core.server.Access;
 import io.tempo.core.server.FastGzip;
 import io.tempo.core.server.OwnLengthLimit;
 import io.tempo.core.server.PlainText;
+import io.tempo.core.storage.pins.PinStore;
+import io.tempo.querier.api.pins.PinRules;
 import io.tempo.querier.api.request.ApiException;
 import io.tempo.querier.api.request.Parameters;
 import io.tempo.querier.api.request.QueryLimits;
@@ -65,6 +67,7 @@ public final class QueryApi implements AutoCloseable {
                         Thread.ofVirtual().name("api").start(request);
                     });
 
+    private final ApiContext context;
     private final ApiHandler handler;
     private final TraceApi traces;
     private final SearchApi search;
@@ -89,6 +92,7 @@ public final class QueryApi implements AutoCloseable {
             Function<TenantId, QueryLimits> limits,
             Clock clock) {
         ApiContext api = new ApiContext(frontend, config, limits, clock);
+        this.context = api;
         this.handler = new ApiHandler(threads, api);
         this.traces = new TraceApi(api);
         this.search = new SearchApi(api);
@@ -152,6 +156,15 @@ public final class QueryApi implements AutoCloseable {
                         ? handler.service(mcp.get()::serve)
                         : (ctx, request) -> PlainText.line(HttpStatus.NOT_FOUND, MCP_IS_OFF);
         server.service(api + "/mcp", Access.MCP.apply(models));
+    }
+
+    /**
+     * Adds the endpoints of pinned traces to a server.
+     *
+     * @param prefix as of {@link #register}
+     */
+    public void registerPins(ServerBuilder server, String prefix, PinStore pins, PinRules rules) {
+        new PinApi(context, pins, rules).register(server, prefix + "/api/pins", handler);
     }
 
     /**

@@ -226,7 +226,7 @@ final class TraceApi {
     /** The start of a trace's oldest span in unix nanoseconds; empty if there is no such trace. */
     OptionalLong startOf(TraceId id, Caller caller) throws InterruptedException {
         TraceQuery query =
-                new TraceQuery(id, TraceQuery.Where.EVERYWHERE, Long.MIN_VALUE, Long.MAX_VALUE, 0);
+                new TraceQuery(id, TraceQuery.Where.WITH_PINS, Long.MIN_VALUE, Long.MAX_VALUE, 0);
         TraceOutline oldest =
                 api.frontend().outline(context(caller, query), query, SpanFilter.ALL, 1).outline();
         return oldest.count() == 0
@@ -262,17 +262,20 @@ final class TraceApi {
         return api.query(caller, Operation.TRACES, query.id().toHex());
     }
 
-    private TraceQuery query(String text, Parameters parameters, List<TenantId> tenants)
-            throws ApiException {
-        TraceId id;
+    static TraceId id(String text) throws ApiException {
         try {
-            id = TraceId.fromHex(text);
+            return TraceId.fromHex(text);
         } catch (IllegalArgumentException e) {
             throw ApiException.badRequest(e.getMessage());
         }
+    }
+
+    private TraceQuery query(String text, Parameters parameters, List<TenantId> tenants)
+            throws ApiException {
+        TraceId id = id(text);
         TraceQuery.Where where =
                 switch (parameters.text("mode").orElse("all")) {
-                    case "all" -> TraceQuery.Where.EVERYWHERE;
+                    case "all" -> TraceQuery.Where.WITH_PINS;
                     case "ingesters" -> TraceQuery.Where.RECENT_ONLY;
                     case "blocks", "external" -> TraceQuery.Where.BLOCKS_ONLY;
                     default ->

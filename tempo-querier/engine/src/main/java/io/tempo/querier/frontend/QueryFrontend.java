@@ -1,5 +1,6 @@
 package io.tempo.querier.frontend;
 
+import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.config.QueryFrontendConfig;
 import io.tempo.core.index.IndexStore;
 import io.tempo.core.memory.MemoryAccount;
@@ -25,6 +26,7 @@ import io.tempo.querier.sources.SourceOpener;
 
 import java.time.Clock;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * Answers queries: cuts each into jobs, lets queriers do them, and merges what they find. Calls
@@ -75,7 +77,7 @@ public final class QueryFrontend {
                         config,
                         new QueryJournal(config, metrics));
         this.joins = new SharedJoins(memory.pool());
-        this.traces = new TraceLookup(queue, stores.compactedBlocksReadable, clock);
+        this.traces = new TraceLookup(queue, stores.indexes.blocks().pins(), stores.compactedBlocksReadable, clock);
     }
 
     /** The traces that match, in the order of the search. */
@@ -155,6 +157,15 @@ public final class QueryFrontend {
     public TraceAnswer findTrace(QueryContext query, TraceQuery trace, SpanFilter filter)
             throws InterruptedException {
         return answer(query, session -> traces.find(session, trace, filter));
+    }
+
+    /**
+     * A whole trace in the form in which it is stored, for a pin; empty if it exceeds {@link
+     * #maxWholeTraceBytes}.
+     */
+    public Optional<TracesData> copyTrace(QueryContext query, TraceQuery trace)
+            throws InterruptedException {
+        return answer(query, session -> traces.copy(session, trace));
     }
 
     /** The outline of a trace, as {@link TraceLookup#outline}. */

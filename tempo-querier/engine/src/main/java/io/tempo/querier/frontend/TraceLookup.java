@@ -1,21 +1,31 @@
 package io.tempo.querier.frontend;
 
 import io.opentelemetry.proto.trace.v1.Span;
+import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockMeta;
+import io.tempo.core.columns.SpanColumns;
+import io.tempo.core.columns.TraceLayout;
+import io.tempo.core.files.FileFailure;
 import io.tempo.core.jobs.SpanPlace;
+import io.tempo.core.model.TenantId;
 import io.tempo.core.otlp.TraceCombiner;
+import io.tempo.core.otlp.TraceEncoder;
 import io.tempo.core.recent.BlockPart;
 import io.tempo.core.recent.RecentPart;
 import io.tempo.core.storage.blocks.CompactedBlock;
 import io.tempo.core.storage.blocks.TenantBlocks;
+import io.tempo.core.storage.pins.Pin;
+import io.tempo.core.storage.pins.PinStore;
 import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.Task;
+import io.tempo.querier.job.TraceColumns;
 import io.tempo.querier.job.TraceOutline;
 import io.tempo.querier.sources.Sources;
 
+import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,6 +36,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 
@@ -36,11 +47,13 @@ public final class TraceLookup {
     private static final long MIN_ANSWER_BYTES = 256 << 10;
 
     private final JobQueue queue;
+    private final PinStore pins;
     private final Duration compactedBlocksReadable;
     private final Clock clock;
 
-    TraceLookup(JobQueue queue, Duration compactedBlocksReadable, Clock clock) {
+    TraceLookup(JobQueue queue, PinStore pins, Duration compactedBlocksReadable, Clock clock) {
         this.queue = queue;
+        this.pins = pins;
         this.compactedBlocksReadable = compactedBlocksReadable;
         this.clock = clock;
     }
@@ -80,6 +93,45 @@ public final class TraceLookup {
                 rest);
     }
 
+    /** A whole trace as it is stored; empty if it does not fit into one answer. */
+    Optional<TracesData> copy(QuerySession session, TraceQuery query) throws InterruptedException {
+        long wholeBytes = maxWholeBytes(session.maxBytes());
+        TraceCombiner spans = new TraceCombiner(wholeBytes);
+        LongConsumer hold =
+                bytes -> session.hold(Answer.Spans.memoryBytes(Math.min(bytes, wholeBytes)));
+        read(session, query, wholeBytes, SpanFilter.ALL, spans, hold);
+        return spans.partial() ? Optional.empty() : Optional.of(spans.copy());
+    }
+
+    /**
+     * Reads the pins of a trace, one at a time, and notes those that cannot be read.
+     *
+     * @param hold told the size of each before it is read; may refuse
+     */
+    private void readPins(
+            QuerySession session, TraceQuery query, LongConsumer hold, Consumer<TracesData> each) {
+        if (query.where() != TraceQuery.Where.WITH_PINS) {
+            return;
+        }
+        for (TenantId tenant : session.query().tenants()) {
+            List<Pin> found = List.of();
+            try {
+                found = pins.find(tenant, query.id());
+            } catch (IOException e) {
+                session.lacks("the trace's pins cannot be listed: " + FileFailure.describe(e));
+            }
+            for (Pin pin : found) {
+                session.query().check();
+                hold.accept(pin.bytes());
+                try {
+                    pins.spans(pin).ifPresent(each);
+                } catch (IOException e) {
+                    session.lacks("a pin cannot be read: " + FileFailure.describe(e));
+                }
+            }
+        }
+    }
+
     /** The encoded size of the largest trace that fits into an answer of so much memory. */
     static long maxWholeBytes(long memoryBytes) {
         return memoryBytes / Answer.Spans.memoryBytes(1);
@@ -92,7 +144,7 @@ public final class TraceLookup {
         for (Sources all : session.sources()) {
             places.add(
                     switch (query.where()) {
-                        case EVERYWHERE -> all.withBlocks(blocks(session, all, query));
+                        case WITH_PINS, EVERYWHERE -> all.withBlocks(blocks(session, all, query));
                         case RECENT_ONLY -> all.onlyRecent(all.recent());
                         case BLOCKS_ONLY ->
                                 all.only(localBlocks(all), List.of(), blocks(session, all, query));
@@ -122,7 +174,15 @@ public final class TraceLookup {
         // It cannot be asked for in parts, so it may take more than other answers.
         long maxBytes = session.maxBytes() * 3 / 2;
         TraceOutline outline = new TraceOutline();
-        boolean isCut = false;
+        readPins(
+                session,
+                query,
+                bytes -> session.hold(Math.min(Answer.Spans.memoryBytes(bytes), session.maxBytes())),
+                pinned -> {
+                    SpanColumns columns = TraceColumns.of(pinned);
+                    outline.add(columns, filter.matches(columns, () -> false));
+                });
+        boolean isCut = outline.count() > 0 && outline.arrange(maxSpans);
         List<Rest<SpanPlace>> rest =
                 shards(session, query).stream()
                         .map(shard -> new Rest<>(shard, SpanPlace.getDefaultInstance()))
@@ -166,6 +226,20 @@ public final class TraceLookup {
             LongConsumer hold)
             throws InterruptedException {
         AtomicBoolean isFiltered = new AtomicBoolean();
+        readPins(
+                session,
+                query,
+                hold,
+                pinned -> {
+                    SpanColumns columns = TraceColumns.of(pinned);
+                    TraceLayout layout = TraceLayout.of(columns);
+                    int[] wanted = filter.toRead(columns, layout, () -> false);
+                    isFiltered.compareAndSet(false, wanted.length < layout.spanCount);
+                    if (wanted.length > 0) {
+                        combiner.add(TraceEncoder.toTrace(columns, wanted, 0, wanted.length));
+                    }
+                    hold.accept(combiner.bytes());
+                });
         List<Rest<Span>> rest =
                 shards(session, query).stream().map(s -> new Rest<>(s, query.begin())).toList();
         while (!rest.isEmpty()) {

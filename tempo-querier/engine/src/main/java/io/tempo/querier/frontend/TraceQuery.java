@@ -45,6 +45,10 @@ public record TraceQuery(
 
     /** Which data is looked at. */
     public enum Where {
+        /** Recent data, blocks, and pins of any time. */
+        WITH_PINS,
+
+        /** Recent data and blocks, which are all that searches and the diagnosis see. */
         EVERYWHERE,
         RECENT_ONLY,
         BLOCKS_ONLY

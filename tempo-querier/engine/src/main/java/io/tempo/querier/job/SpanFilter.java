@@ -1,8 +1,10 @@
 package io.tempo.querier.job;
 
+import io.tempo.core.columns.LoggedExceptions;
 import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.columns.SpanTable;
 import io.tempo.core.columns.TableWithoutLogs;
+import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.index.search.IndexPredicate;
 import io.tempo.core.index.search.IndexPredicates;
 import io.tempo.core.traceql.Pipeline;
@@ -13,6 +15,7 @@ import io.tempo.core.traceql.engine.QueryPlan;
 import io.tempo.core.traceql.engine.SpanSet;
 import io.tempo.core.traceql.engine.TableEvaluation;
 
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -78,6 +81,21 @@ public final class SpanFilter {
             }
         }
         return matches;
+    }
+
+    /**
+     * The spans of a fragment that a lookup reads, in the order of the layout: those that match,
+     * and all log records, since the span of one may match in another fragment.
+     */
+    public int[] toRead(SpanColumns columns, TraceLayout layout, BooleanSupplier cancelled) {
+        int[] all = Arrays.copyOf(layout.spans, layout.spanCount);
+        if (plan == null) {
+            return all;
+        }
+        BitSet matches = matches(columns, cancelled);
+        return Arrays.stream(all)
+                .filter(span -> matches.get(span) || LoggedExceptions.isSpan(columns, span))
+                .toArray();
     }
 
     /** As it was written; "" for all spans. */

@@ -15,6 +15,7 @@ import io.tempo.integration.Asker;
 import io.tempo.integration.BlockMerges;
 import io.tempo.integration.GoldenAnswers;
 import io.tempo.integration.Load;
+import io.tempo.integration.PinnedTraces;
 import io.tempo.integration.SplitOrders;
 import io.tempo.integration.TempoClient;
 import io.tempo.integration.TestTempo;
@@ -310,7 +311,15 @@ new SplitOrders().check(distributor, frontend);
 }
 
 @Test
-@Order(8)
+    @Order(7)
+    void bothFrontendsKnowAPin() throws Exception {
+        try (TempoClient other = cluster.member("query-frontend-1").client()) {
+            PinnedTraces.checkAcross(distributor, frontend, other);
+        }
+    }
+
+    @Test
+    @Order(8)
     void aBlockBuilderWhoseNameAnotherTakesEndsAndSaysSo() throws Exception {
         TestCluster.Member member = cluster.member("block-builder-0");
         TestCluster.Member namesake = cluster.namesake(member);

@@ -25,6 +25,7 @@ import io.tempo.core.testing.Golden;
 import io.tempo.integration.Asker;
 import io.tempo.integration.GoldenAnswers;
 import io.tempo.integration.Load;
+import io.tempo.integration.PinnedTraces;
 import io.tempo.integration.TempoClient;
 import io.tempo.integration.TestTempo;
 
@@ -58,6 +59,7 @@ class PeersTest {
     private final List<TestTempo> instances = new ArrayList<>();
     private final List<TempoClient> clients = new ArrayList<>();
     private int started;
+    private String poll = "5m";
 
     @AfterEach
     void stop() {
@@ -75,7 +77,8 @@ class PeersTest {
         for (int i = 0; i < count; i++) {
             TestTempo tempo =
                     TestTempo.startOn(
-                            "backend: local\n    local: {path: \"%s/blocks\"}".formatted(folder),
+                            "backend: local\n    blocklist_poll: %s\n    local: {path: \"%s/blocks\"}"
+                                    .formatted(poll, folder),
                             """
                             peers: {enabled: true, log: %s, heartbeat_timeout: 5m}
                             live_store: {wal: {path: "%s/live-%d", ingestion_time_range_slack: 72h}, %s}
@@ -140,6 +143,13 @@ class PeersTest {
         // The others have not polled the block list since they started.
         stop(0);
         askGoldenSet();
+    }
+
+    @Test
+    void bothInstancesKnowAPin() throws Exception {
+        poll = "500ms";
+        start(2, "local", "");
+        PinnedTraces.checkAcross(clients.getFirst(), clients.getFirst(), clients.getLast());
     }
 
     private void askGoldenSet() throws IOException, InterruptedException {

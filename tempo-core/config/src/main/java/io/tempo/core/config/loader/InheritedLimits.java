@@ -29,6 +29,7 @@ final class InheritedLimits {
             List.of(
                     "compaction",
                     "metrics_generator",
+                    "pins",
                     "ingestion.rate_limit_bytes",
                     "ingestion.burst_size_bytes",
                     "ingestion.retry_info_enabled");

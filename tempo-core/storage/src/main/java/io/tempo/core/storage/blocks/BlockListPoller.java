@@ -239,8 +239,13 @@ public final class BlockListPoller implements AutoCloseable {
         Timer.Sample sample = Timer.start();
         Instant began = clock.instant();
         lastAttempt = began;
-        List<TenantId> found = store.tenants();
-        Set<TenantId> tenants = new HashSet<>(found);
+        List<String> folders = store.objects().listFolders("");
+        try {
+            store.pins().poll(folders);
+        } catch (IOException e) {
+            LOG.warn("listing the pinned traces failed, will retry: {}", FileFailure.describe(e));
+        }
+        Set<TenantId> tenants = new HashSet<>(BlockStore.tenantsAmong(folders));
         tenants.addAll(list.polledTenants());
         Map<TenantId, TenantPoll.Result> results = new ConcurrentHashMap<>();
         Concurrently.forEach(

@@ -22,6 +22,7 @@ import io.tempo.core.storage.ObjectInfo;
 import io.tempo.core.storage.ObjectKeys;
 import io.tempo.core.storage.ObjectOutput;
 import io.tempo.core.storage.ObjectStore;
+import io.tempo.core.storage.pins.PinStore;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -84,6 +85,7 @@ public final class BlockStore implements AutoCloseable {
     private static final int SHARD_OVERHEAD_BYTES = 256;
 
     private final ObjectStore objects;
+    private final PinStore pins;
     private final ColumnCache columns;
     private final SharedReads<BlockKey, BlockReader> readers;
     private final SharedReads<ShardKey, BloomShard> blooms;
@@ -113,6 +115,7 @@ public final class BlockStore implements AutoCloseable {
     public BlockStore(
             ObjectStore objects, long readerCacheBytes, long bloomCacheBytes, ColumnCache columns) {
         this.objects = objects;
+        this.pins = new PinStore(objects);
         this.columns = columns;
         this.readers =
                 new SharedReads<>(
@@ -122,6 +125,11 @@ public final class BlockStore implements AutoCloseable {
                 new SharedReads<>(
                         bloomCacheBytes,
                         shard -> weight(shard.memoryBytes() + SHARD_OVERHEAD_BYTES));
+    }
+
+    /** The pinned traces in the same store, which a {@link BlockListPoller} polls as well. */
+    public PinStore pins() {
+        return pins;
     }
 
     private static int weight(long bytes) {
@@ -160,8 +168,12 @@ public final class BlockStore implements AutoCloseable {
 
     /** The top-level folders with a valid tenant name, which may include those of other programs. */
     public List<TenantId> tenants() throws IOException {
+        return tenantsAmong(objects.listFolders(""));
+    }
+
+    static List<TenantId> tenantsAmong(List<String> folders) {
         List<TenantId> tenants = new ArrayList<>();
-        for (String folder : objects.listFolders("")) {
+        for (String folder : folders) {
             try {
                 tenants.add(new TenantId(ObjectKeys.check(folder)));
             } catch (IllegalArgumentException notATenant) {
@@ -546,7 +558,7 @@ public final class BlockStore implements AutoCloseable {
      */
     public void writeIndexesOfOwnFolders(Instant now) throws IOException {
         for (String folder : objects.listFolders("")) {
-            if (List.of("@index", "@peers", DeletedBlocks.FOLDER).contains(folder)) {
+            if (List.of("@index", "@peers", DeletedBlocks.FOLDER, PinStore.FOLDER).contains(folder)) {
                 TenantIndex empty = new TenantIndex(now, TenantBlocks.NONE);
                 write(folder + '/' + TENANT_INDEX_JSON, empty, TenantIndexCodec::writeJson);
             }

@@ -87,9 +87,12 @@ public record Failure(HttpStatus status, Status.Code code, String message) {
         return switch (status.code()) {
             case 400 -> Status.Code.INVALID_ARGUMENT;
             case 401 -> Status.Code.UNKNOWN;
+            case 403 -> Status.Code.PERMISSION_DENIED;
             case 404 -> Status.Code.NOT_FOUND;
+            case 409 -> Status.Code.ABORTED;
             case 413, 429 -> Status.Code.RESOURCE_EXHAUSTED;
             case 422 -> Status.Code.UNKNOWN;
+            case 503 -> Status.Code.UNAVAILABLE;
             default -> Status.Code.INTERNAL;
         };
     }

@@ -1,0 +1,27 @@
+package io.tempo.app.terminal;
+
+import picocli.CommandLine;
+import picocli.CommandLine.ParameterException;
+
+import java.io.Console;
+import java.util.Locale;
+
+/** Asks the user before something is deleted for good. */
+public final class Confirmation {
+
+    private Confirmation() {}
+
+    /**
+     * Whether the user answers a question with yes.
+     *
+     * @throws ParameterException with the text {@code withoutTerminal}, if there is nobody to ask
+     */
+    public static boolean ask(CommandLine command, String question, String withoutTerminal) {
+        Console console = System.console();
+        if (console == null || !console.isTerminal()) {
+            throw new ParameterException(command, withoutTerminal);
+        }
+        String answer = console.readLine("%s [y/N] ", question);
+        return answer != null && answer.strip().toLowerCase(Locale.ROOT).startsWith("y");
+    }
+}

@@ -1,0 +1,110 @@
+package io.tempo.backend.scheduler.redaction;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toSet;
+
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.backend.job.TraceSelector;
+import io.tempo.backend.redaction.Redaction;
+import io.tempo.backend.redaction.RedactionSelectors;
+import io.tempo.core.block.merge.DropFilter;
+import io.tempo.core.columns.SpanTable;
+import io.tempo.core.files.FileFailure;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.otlp.OtlpColumnAppender;
+import io.tempo.core.otlp.TraceCombiner;
+import io.tempo.core.storage.blocks.BlockStore;
+import io.tempo.core.storage.pins.Pin;
+import io.tempo.core.storage.pins.PinStore;
+import io.tempo.core.traceql.engine.TraceQlEvaluationException;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * The pins that one redaction removes. It lists the store itself, since a polled list may lack new
+ * pins, and takes uncommitted pins too, since their writers may be about to commit them. For one
+ * thread.
+ */
+final class RedactedPins {
+
+    private final PinStore pins;
+    private final RedactionSelectors selectors;
+    private final TenantId tenant;
+    private final TraceSelector traces;
+
+    /** Whether the pins of a trace match, so that a retry reads only those that have failed. */
+    private final Map<List<Pin>, Boolean> verdicts = new HashMap<>();
+
+    /**
+     * The result of a search.
+     *
+     * @param unreadable a message for each trace whose pins could not be searched
+     */
+    record Found(List<TraceId> traces, List<String> unreadable) {}
+
+    RedactedPins(BlockStore store, TenantId tenant, TraceSelector traces) {
+        this.pins = store.pins();
+        this.selectors = new RedactionSelectors(store.objects());
+        this.tenant = tenant;
+        this.traces = traces;
+    }
+
+    /** Finds the pinned traces that the redaction selects, each with the spans of all its pins. */
+    Found search() throws IOException {
+        Found found = new Found(new ArrayList<>(), new ArrayList<>());
+        DropFilter filter = traces.filter(_ -> List.of());
+        Set<TraceId> named = Set.copyOf(traces.traceIds());
+        for (List<Pin> ofTrace :
+                pins.list(tenant).stream().collect(groupingBy(Pin::trace)).values()) {
+            TraceId trace = ofTrace.getFirst().trace();
+            try {
+                if ((traces.query() != null || named.contains(trace))
+                        && (!traces.needsSearch() || matches(ofTrace, filter))) {
+                    found.traces.add(trace);
+                }
+            } catch (IOException | TraceQlEvaluationException e) {
+                found.unreadable.add(
+                        "the pin of trace %s cannot be searched; repair it, or unpin the trace: %s"
+                                .formatted(trace.toHex(), FileFailure.describe(e)));
+            }
+        }
+        return found;
+    }
+
+    private boolean matches(List<Pin> ofTrace, DropFilter filter) throws IOException {
+        if (!verdicts.containsKey(ofTrace)) {
+            TraceCombiner combiner = new TraceCombiner(0);
+            for (Pin pin : ofTrace) {
+                pins.spans(pin).ifPresent(combiner::add);
+            }
+            TracesData trace = combiner.copy();
+            SpanTable table = new SpanTable(OtlpColumnAppender.columnsOf(trace.toByteArray()));
+            verdicts.put(ofTrace, table.traceCount() > 0 && !filter.dropped(table).isEmpty());
+        }
+        return verdicts.get(ofTrace);
+    }
+
+    /**
+     * Deletes pins of the traces that the redaction names, or has found in blocks or in pins.
+     *
+     * @return the number of traces that had such pins
+     */
+    int delete(Redaction redaction, Predicate<Pin> which) throws IOException {
+        List<Pin> all = pins.list(tenant).stream().filter(which).toList();
+        Set<TraceId> chosen =
+                selectors.chosen(redaction, traces, all.stream().map(Pin::trace).collect(toSet()));
+        for (Pin pin : all) {
+            if (chosen.contains(pin.trace())) {
+                pins.delete(pin);
+            }
+        }
+        return chosen.size();
+    }
+}

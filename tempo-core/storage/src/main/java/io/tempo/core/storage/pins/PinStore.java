@@ -1,0 +1,212 @@
+package io.tempo.core.storage.pins;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.storage.NoSuchObjectException;
+import io.tempo.core.storage.ObjectInfo;
+import io.tempo.core.storage.ObjectStore;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The pins in a store: {@code @pins/<tenant>/<trace id>/<pin id>.otlp} has the spans, and the empty
+ * {@code <pin id>.commit} makes them visible. Both are written once. Between the two, the writer
+ * checks that no redaction has begun and no limit is exceeded.
+ *
+ * <p>Only the names of pins are kept in memory, so a deletion takes effect in all processes at
+ * once. Methods throw {@link IOException} if the store fails or a pin is damaged. Thread-safe.
+ */
+public final class PinStore {
+
+    /** The top folder. */
+    public static final String FOLDER = "@pins";
+
+    private static final String SPANS = ".otlp";
+    private static final String COMMIT = ".commit";
+
+    private static final Pattern KEY =
+            Pattern.compile(
+                    FOLDER
+                            + "/(?!\\.\\.?/)([\\w!.*'()-]{1,150})/([0-9a-f]{32})/"
+                            + "([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\\.(?:otlp|commit)");
+
+    /** A pin that stays uncommitted for this long has lost its writer. */
+    private static final Duration ABANDONED_AFTER = Duration.ofHours(1);
+
+    private final ObjectStore objects;
+
+    /** The names of the pins that listings have shown, committed or not. */
+    private final NavigableSet<String> known = new ConcurrentSkipListSet<>();
+
+    private volatile boolean lastPollFailed;
+    private volatile boolean hasUncommitted;
+    private Map<Pin, Instant> uncommittedSince = Map.of();
+
+    /** The pins of a store; none is known before the first {@link #poll}. */
+    public PinStore(ObjectStore objects) {
+        this.objects = objects;
+    }
+
+    static String folder(TenantId tenant, TraceId trace) {
+        return folder(tenant) + trace.toHex() + '/';
+    }
+
+    private static String folder(TenantId tenant) {
+        return FOLDER + '/' + tenant.value() + '/';
+    }
+
+    /**
+     * Learns which traces other processes have pinned. After a failure, {@link #find} asks the
+     * store about every trace.
+     *
+     * @param folders the top folders of the store, which spare a store without pins the listing
+     */
+    public void poll(List<String> folders) throws IOException {
+        boolean failed = true;
+        try {
+            hasUncommitted =
+                    (folders.contains(FOLDER) || !known.isEmpty())
+                            && !list(FOLDER + '/').stream().allMatch(Pin::isCommitted);
+            failed = false;
+        } finally {
+            lastPollFailed = failed;
+        }
+    }
+
+    /** The committed pins of a trace. Makes no request unless the trace is known to have some. */
+    public List<Pin> find(TenantId tenant, TraceId trace) throws IOException {
+        return lastPollFailed || !knownIn(folder(tenant, trace)).isEmpty()
+                ? list(tenant, trace).stream().filter(Pin::isCommitted).toList()
+                : List.of();
+    }
+
+    /** All pins that a tenant has now, also uncommitted ones. */
+    public List<Pin> list(TenantId tenant) throws IOException {
+        return list(folder(tenant));
+    }
+
+    /** All pins that a trace has now, also uncommitted ones. */
+    public List<Pin> list(TenantId tenant, TraceId trace) throws IOException {
+        return list(folder(tenant, trace));
+    }
+
+    private List<Pin> list(String folder) throws IOException {
+        // Taken first, so that a pin which is written meanwhile stays known.
+        Set<String> gone = new HashSet<>(knownIn(folder));
+        Map<String, Long> sizes = new HashMap<>();
+        List<ObjectInfo> listed = objects.list(folder);
+        listed.forEach(object -> sizes.put(object.key(), object.size()));
+        List<Pin> pins = new ArrayList<>();
+        for (ObjectInfo object : listed) {
+            Matcher key = KEY.matcher(object.key());
+            String name = key.matches() ? object.key().substring(0, key.end(3)) : null;
+            if (name != null && (pins.isEmpty() || !pins.getLast().name().equals(name))) {
+                pins.add(
+                        new Pin(
+                                new TenantId(key.group(1)),
+                                TraceId.fromHex(key.group(2)),
+                                UUID.fromString(key.group(3)),
+                                sizes.getOrDefault(name + SPANS, 0L),
+                                sizes.containsKey(name + SPANS)
+                                        && sizes.containsKey(name + COMMIT)));
+                known.add(name);
+                gone.remove(name);
+            }
+        }
+        gone.forEach(known::remove);
+        return pins;
+    }
+
+    private Set<String> knownIn(String folder) {
+        return known.subSet(folder, folder + Character.MAX_VALUE);
+    }
+
+    /**
+     * Stores the spans of a new pin, which the caller then commits or deletes.
+     *
+     * @param description at most 16,000 bytes as JSON
+     */
+    public Pin write(TenantId tenant, TraceId trace, ObjectNode description, TracesData spans)
+            throws IOException {
+        byte[] content = PinFormat.write(description, spans);
+        Pin pin = new Pin(tenant, trace, UUID.randomUUID(), content.length, false);
+        objects.put(pin.name() + SPANS, content);
+        return pin;
+    }
+
+    /**
+     * Makes a pin visible.
+     *
+     * @return false if it was deleted since it was written; the caller must then delete the rest
+     */
+    public boolean commit(Pin pin) throws IOException {
+        objects.put(pin.name() + COMMIT, new byte[0]);
+        return list(pin.tenant(), pin.trace()).stream()
+                .anyMatch(found -> found.isCommitted() && found.id().equals(pin.id()));
+    }
+
+    /** The spans of a pin, with their ids as they were sent; empty if it was deleted. */
+    public Optional<TracesData> spans(Pin pin) throws IOException {
+        String key = pin.name() + SPANS;
+        try {
+            return Optional.of(PinFormat.spans(key, objects.get(key)));
+        } catch (NoSuchObjectException deleted) {
+            return Optional.empty();
+        }
+    }
+
+    /** The description of a pin; empty if it was deleted. */
+    public Optional<ObjectNode> description(Pin pin) throws IOException {
+        String key = pin.name() + SPANS;
+        try {
+            int length = (int) Math.min(pin.bytes(), PinFormat.HEAD_BYTES);
+            ByteBuffer head = objects.open(key, pin.bytes()).read(0, length);
+            return Optional.of(PinFormat.description(key, head));
+        } catch (NoSuchObjectException deleted) {
+            return Optional.empty();
+        }
+    }
+
+    /** Deletes a pin, in a versioned bucket also its old versions where that is permitted. */
+    public void delete(Pin pin) throws IOException {
+        objects.purge(pin.name() + SPANS);
+        objects.purge(pin.name() + COMMIT);
+        known.remove(pin.name());
+    }
+
+    /**
+     * Deletes the pins that calls of this method have found uncommitted for an hour.
+     *
+     * @param now of a clock that does not jump
+     */
+    public synchronized void deleteAbandoned(Instant now) throws IOException {
+        Map<Pin, Instant> waiting = new HashMap<>();
+        for (Pin pin : hasUncommitted ? list(FOLDER + '/') : List.<Pin>of()) {
+            Instant since = uncommittedSince.getOrDefault(pin, now);
+            if (!pin.isCommitted() && now.isBefore(since.plus(ABANDONED_AFTER))) {
+                waiting.put(pin, since);
+            } else if (!pin.isCommitted()) {
+                delete(pin);
+            }
+        }
+        uncommittedSince = waiting;
+    }
+}

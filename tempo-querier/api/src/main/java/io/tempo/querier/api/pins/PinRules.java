@@ -1,0 +1,27 @@
+package io.tempo.querier.api.pins;
+
+import io.tempo.core.config.Limits;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
+
+import java.io.IOException;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * What decides whether a trace may be pinned.
+ *
+ * @param limits the current ones of a tenant
+ */
+public record PinRules(Function<TenantId, Limits.Pins> limits, RedactionState redactions) {
+
+    /** The redactions as they are in the store now. */
+    public interface RedactionState {
+
+        /**
+         * A text that changes with each new redaction of the tenant; empty while one may be
+         * removing the trace.
+         */
+        Optional<String> version(TenantId tenant, TraceId trace) throws IOException;
+    }
+}

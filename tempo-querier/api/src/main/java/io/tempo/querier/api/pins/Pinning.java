@@ -1,0 +1,246 @@
+package io.tempo.querier.api.pins;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.base.Ascii;
+import com.google.common.util.concurrent.Striped;
+import com.linecorp.armeria.common.HttpStatus;
+
+import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.core.config.Limits;
+import io.tempo.core.json.Json;
+import io.tempo.core.model.TenantId;
+import io.tempo.core.model.TraceId;
+import io.tempo.core.search.TraceMatch;
+import io.tempo.core.storage.pins.Pin;
+import io.tempo.core.storage.pins.PinStore;
+import io.tempo.querier.api.request.ApiException;
+import io.tempo.querier.frontend.QueryFrontend;
+import io.tempo.querier.frontend.TraceQuery;
+import io.tempo.querier.frontend.context.Caller;
+import io.tempo.querier.frontend.context.QueryContext;
+import io.tempo.querier.job.SpanFilter;
+import io.tempo.querier.job.TraceColumns;
+
+import java.io.IOException;
+import java.time.Clock;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.Lock;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
+
+/**
+ * Pins and unpins traces. Processes share no lock, so a pin is written first, then checked against
+ * the redactions and the limits once more, and only then committed. Whoever submits a redaction or
+ * writes a pin after that check finds this pin in the store. Thread-safe.
+ */
+public final class Pinning {
+
+    private static final int ATTEMPTS = 3;
+    private static final int MAX_NAME_LENGTH = 300;
+    private static final int NAMED_IN_REFUSAL = 3;
+
+    private final QueryFrontend frontend;
+    private final BiFunction<Caller, TraceId, QueryContext> lookups;
+    private final Clock clock;
+    private final PinStore store;
+    private final PinRules rules;
+
+    /** Two pins at once would both be refused where only one fits. */
+    private final Striped<Lock> tenants = Striped.lazyWeakLock(1024);
+
+    /**
+     * Pins what a query-frontend finds.
+     *
+     * @param lookups begins a lookup of a trace, with its time limit
+     */
+    public Pinning(
+            QueryFrontend frontend,
+            BiFunction<Caller, TraceId, QueryContext> lookups,
+            Clock clock,
+            PinStore store,
+            PinRules rules) {
+        this.frontend = frontend;
+        this.lookups = lookups;
+        this.clock = clock;
+        this.store = store;
+        this.rules = rules;
+    }
+
+    /**
+     * Stores all that a lookup finds of a trace as a new pin.
+     *
+     * @throws ApiException if it is refused
+     * @throws IOException if the store fails; the pin may exist all the same
+     */
+    public void pin(Caller caller, TraceId id, String note, String pinnedBy)
+            throws ApiException, IOException, InterruptedException {
+        TenantId tenant = caller.first();
+        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+            checkLimits(tenant, store.list(tenant), 0);
+            Optional<String> redactions = rules.redactions().version(tenant, id);
+            if (redactions.isEmpty()) {
+                throw new ApiException(
+                        HttpStatus.CONFLICT,
+                        "a redaction may be removing this trace; try again when 'tempo redact'"
+                                + " shows that it has finished");
+            }
+            TracesData trace = lookUp(caller, id);
+            ObjectNode description =
+                    describe(id, trace).put("note", note).put("pinnedBy", shortened(pinnedBy));
+            Lock lock = tenants.get(tenant);
+            lock.lockInterruptibly();
+            try {
+                if (commit(store.write(tenant, id, description, trace), redactions)) {
+                    return;
+                }
+            } finally {
+                lock.unlock();
+            }
+        }
+        throw new ApiException(
+                HttpStatus.CONFLICT, "the trace was redacted or unpinned meanwhile; try again");
+    }
+
+    /** Commits a pin, or else deletes it. */
+    private boolean commit(Pin pin, Optional<String> redactions) throws ApiException, IOException {
+        boolean isCommitted = false;
+        try {
+            if (rules.redactions().version(pin.tenant(), pin.trace()).equals(redactions)) {
+                List<Pin> others =
+                        store.list(pin.tenant()).stream()
+                                .filter(other -> !other.id().equals(pin.id()))
+                                .toList();
+                checkLimits(pin.tenant(), others, pin.bytes());
+                isCommitted = store.commit(pin);
+            }
+            return isCommitted;
+        } finally {
+            if (!isCommitted) {
+                store.delete(pin);
+            }
+        }
+    }
+
+    private TracesData lookUp(Caller caller, TraceId id) throws ApiException, InterruptedException {
+        Optional<TracesData> trace =
+                frontend.copyTrace(
+                        lookups.apply(caller, id), query(id, TraceQuery.Where.WITH_PINS));
+        if (!caller.caveats().missing().isEmpty()) {
+            throw new ApiException(
+                    HttpStatus.SERVICE_UNAVAILABLE,
+                    "the trace was not pinned, since spans may be missing: "
+                            + caller.caveats().missing().getFirst());
+        }
+        if (trace.isEmpty()) {
+            throw new ApiException(
+                    HttpStatus.UNPROCESSABLE_ENTITY,
+                    ("the trace exceeds the %,d bytes that a pin may have with this heap; give the"
+                                    + " query-frontend more memory, or save it with 'tempo export'")
+                            .formatted(frontend.maxWholeTraceBytes()));
+        }
+        if (trace.get().getResourceSpansCount() == 0) {
+            throw new ApiException(HttpStatus.NOT_FOUND, "there is no trace " + id.toHex());
+        }
+        return trace.get();
+    }
+
+    private ObjectNode describe(TraceId id, TracesData trace) {
+        TraceMatch summary = TraceColumns.summaryOf(id, trace);
+        return Json.MAPPER
+                .createObjectNode()
+                .put("service", shortened(summary.topService()))
+                .put("operation", shortened(summary.topOperation()))
+                .put("startUnixMs", Long.divideUnsigned(summary.startNanos(), 1_000_000))
+                .put("pinnedUnixMs", clock.millis());
+    }
+
+    private static String shortened(String name) {
+        return Ascii.truncate(name, MAX_NAME_LENGTH, "…");
+    }
+
+    /** Checks that there is room for one more pin of so many bytes. */
+    private void checkLimits(TenantId tenant, List<Pin> listed, long bytes) throws ApiException {
+        Limits.Pins limits = rules.limits().apply(tenant);
+        if (limits.maxPins() == 0 || limits.maxBytes() == 0) {
+            throw refusal("pins are turned off: pins.max_pins or pins.max_bytes is 0");
+        }
+        if (bytes > limits.maxBytes()) {
+            throw refusal(
+                    "the trace has %,d bytes, and all pins may have %,d (pins.max_bytes)"
+                            .formatted(bytes, limits.maxBytes()));
+        }
+        List<Pin> pins = listed.stream().filter(pin -> pin.bytes() > 0).toList();
+        long excess = bytes + pins.stream().mapToLong(Pin::bytes).sum() - limits.maxBytes();
+        if (pins.size() >= limits.maxPins()) {
+            throw refusal(
+                    "the limit of %,d pins is reached (pins.max_pins); unpin %,d or more, such as %s"
+                            .formatted(
+                                    limits.maxPins(),
+                                    pins.size() - limits.maxPins() + 1,
+                                    largest(pins)));
+        }
+        if (excess > 0) {
+            throw refusal(
+                    "all pins may have %,d bytes (pins.max_bytes); unpin %,d bytes or more, such as %s"
+                            .formatted(limits.maxBytes(), excess, largest(pins)));
+        }
+    }
+
+    private static String largest(List<Pin> pins) {
+        return pins.stream()
+                .sorted(Comparator.comparingLong(Pin::bytes).reversed())
+                .limit(NAMED_IN_REFUSAL)
+                .map(pin -> "%s (%,d bytes)".formatted(pin.trace().toHex(), pin.bytes()))
+                .collect(Collectors.joining(", ", "the largest: ", ". 'tempo pin' lists them all"));
+    }
+
+    private static ApiException refusal(String message) {
+        return new ApiException(HttpStatus.UNPROCESSABLE_ENTITY, message);
+    }
+
+    /**
+     * Deletes all pins of a trace.
+     *
+     * @param force whether to do so even if they may have the last copy of some spans
+     * @throws ApiException if there is no pin, or {@code force} is needed
+     */
+    public void unpin(Caller caller, TraceId id, boolean force)
+            throws ApiException, IOException, InterruptedException {
+        List<Pin> pins = store.list(caller.first(), id);
+        if (pins.isEmpty()) {
+            throw new ApiException(HttpStatus.NOT_FOUND, "trace " + id.toHex() + " is not pinned");
+        }
+        if (!force && isLastCopy(caller, id)) {
+            throw new ApiException(
+                    HttpStatus.CONFLICT,
+                    "the pin may be the last copy of this trace, or of some of its spans; to delete"
+                            + " them for good, add force=true");
+        }
+        for (Pin pin : pins) {
+            store.delete(pin);
+        }
+    }
+
+    private boolean isLastCopy(Caller caller, TraceId id) throws InterruptedException {
+        int withPins = countSpans(caller, id, TraceQuery.Where.WITH_PINS);
+        return countSpans(caller, id, TraceQuery.Where.EVERYWHERE) < withPins
+                || !caller.caveats().missing().isEmpty();
+    }
+
+    private int countSpans(Caller caller, TraceId id, TraceQuery.Where where)
+            throws InterruptedException {
+        return frontend.outline(
+                        lookups.apply(caller, id),
+                        query(id, where),
+                        SpanFilter.ALL,
+                        Integer.MAX_VALUE)
+                .outline()
+                .count();
+    }
+
+    private static TraceQuery query(TraceId id, TraceQuery.Where where) {
+        return new TraceQuery(id, where, Long.MIN_VALUE, Long.MAX_VALUE, 0);
+    }
+}
