@@ -84,7 +84,7 @@ public final class SpreadScans implements JobRunner {
     }
 
     private boolean takesScans(Member member) {
-        return !member.isOld() && client.canReadStore(member);
+        return client.canReadStore(member);
     }
 
     private Optional<JobResult> ask(Member owner, Job job, JobControl control) {

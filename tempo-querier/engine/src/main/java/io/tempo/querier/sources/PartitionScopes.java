@@ -60,11 +60,7 @@ final class PartitionScopes {
 
     /** Of an instance's recent data, what is not in the listed blocks. */
     static Scope.Partitions of(Member peer, TenantBlocks listed, Instant now) {
-        StoredBlocks stored =
-                peer.isOld()
-                        ? stored(listed, now.minus(RecentPartitions.KEPT_AT_MOST))
-                        : storedLately(listed, now.minus(NAMED_TO_PEERS));
-        return new Scope.Partitions(peer, stored);
+        return new Scope.Partitions(peer, storedLately(listed, now.minus(NAMED_TO_PEERS)));
     }
 
     private static StoredBlocks storedSections(TenantBlocks listed, Instant oldest) {
