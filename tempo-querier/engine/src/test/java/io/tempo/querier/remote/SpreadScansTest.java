@@ -87,8 +87,8 @@ class SpreadScansTest {
         };
     }
 
-    /** Scans all blocks, with a second member that has an id and speaks a protocol. */
-    private void scan(JobRunner there, UUID id, int protocol, Duration patience) throws Exception {
+    /** Scans all blocks, with a second member that has an id. */
+    private void scan(JobRunner there, UUID id, Duration patience) throws Exception {
         service = new LiveStoreServer(null, new LiveStoreServer.Settings(2, 1 << 20, 1 << 20));
         service.takeScans(there, blocks.size(), other.toString()::equals);
         ServerBuilder builder = TestServers.builder();
@@ -102,11 +102,8 @@ class SpreadScansTest {
         MembershipSnapshot snapshot =
                 new MembershipSnapshot(
                         List.of(
-                                entry(
-                                        UUID.randomUUID(),
-                                        Member.PROTOCOL,
-                                        MembershipSnapshot.State.SELF),
-                                entry(id, protocol, MembershipSnapshot.State.ACTIVE)),
+                                entry(UUID.randomUUID(), MembershipSnapshot.State.SELF),
+                                entry(id, MembershipSnapshot.State.ACTIVE)),
                         Optional.empty());
         SpreadScans scans =
                 new SpreadScans(
@@ -116,9 +113,9 @@ class SpreadScansTest {
         }
     }
 
-    private MembershipSnapshot.Entry entry(UUID id, int protocol, MembershipSnapshot.State state) {
+    private MembershipSnapshot.Entry entry(UUID id, MembershipSnapshot.State state) {
         String address = "127.0.0.1:" + server.activeLocalPort();
-        Member member = new Member(id, state.name(), address, PeersConfig.Log.LOCAL, "", protocol);
+        Member member = new Member(id, state.name(), address, PeersConfig.Log.LOCAL, "");
         return new MembershipSnapshot.Entry(member, state, Duration.ZERO);
     }
 
@@ -149,7 +146,7 @@ class SpreadScansTest {
 
     @Test
     void eachBlockIsScannedByOneMember() throws Exception {
-        scan(recording(scannedThere), other, Member.PROTOCOL, PATIENT);
+        scan(recording(scannedThere), other, PATIENT);
 
         assertThat(scannedHere).isNotEmpty().doesNotContainAnyElementsOf(scannedThere);
         assertThat(scannedThere).isNotEmpty().hasSize(blocks.size() - scannedHere.size());
@@ -157,33 +154,22 @@ class SpreadScansTest {
 
     @Test
     void anotherIncarnationAtTheAddressScansNothing() throws Exception {
-        scan(recording(scannedThere), UUID.randomUUID(), Member.PROTOCOL, PATIENT);
+        scan(recording(scannedThere), UUID.randomUUID(), PATIENT);
 
         assertThat(scannedThere).isEmpty();
         assertThat(scannedHere).isEqualTo(blocks);
     }
 
     @Test
-    void aMemberOfAnOldVersionGetsNoScans() throws Exception {
-        scan(recording(scannedThere), other, 1, PATIENT);
-
-        assertThat(scannedHere).isEqualTo(blocks);
-    }
-
-    @Test
     void aBlockThatItsOwnerCannotReadIsScannedHere() throws Exception {
-        scan(
-                (job, control) -> JobResult.empty(job, control, "503"),
-                other,
-                Member.PROTOCOL,
-                PATIENT);
+        scan((job, control) -> JobResult.empty(job, control, "503"), other, PATIENT);
 
         assertThat(scannedHere).isEqualTo(blocks);
     }
 
     @Test
     void memberWithAHangingStoreTimesOut() throws Exception {
-        scan(SpreadScansTest::hang, other, Member.PROTOCOL, Duration.ofMillis(200));
+        scan(SpreadScansTest::hang, other, Duration.ofMillis(200));
 
         assertThat(scannedHere).isEqualTo(blocks);
     }
