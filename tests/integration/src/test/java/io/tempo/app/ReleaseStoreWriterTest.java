@@ -125,6 +125,8 @@ overrides:
             tempo.send("redacted", 1, 4);
             tempo.send("pending", 1, 4);
             tempo.send("day", 1, 9);
+            tempo.call("day", "POST", "/api/pins/" + ReleaseStore.traceId(1), "");
+            await("single/store/@pins/day", "\\.commit", 1);
             TracesData.Builder cut = store.trace(1).toBuilder();
             root(cut).addAttributes(ReleaseStore.attribute("statement", "x".repeat(3000)));
             tempo.send("truncated", cut.build());

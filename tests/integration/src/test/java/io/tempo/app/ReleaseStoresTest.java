@@ -121,6 +121,14 @@ final class ReleaseStoresTest {
             tempo.has("version4", 4);
             tempo.has("merged", 4);
             tempo.has("day", 19);
+            if (Files.exists(folder.resolve("single/store/@pins"))) {
+                assertThat(tempo.get("day", "/api/pins").at("/pins/0/pinnedUnixMs").asLong())
+                        .isPositive();
+                assertThat(
+                                tempo.get("day", "/api/v2/traces/" + ReleaseStore.traceId(1))
+                                        .has("message"))
+                        .isFalse();
+            }
             tempo.has("recent", 4);
             tempo.has("redacted", 3);
             tempo.finds("large", "{ status = error } > { }", odd(ReleaseStore.LARGE_TRACES));
