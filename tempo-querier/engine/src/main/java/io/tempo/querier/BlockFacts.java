@@ -8,6 +8,7 @@ import io.tempo.core.index.facts.FactsPart;
 import io.tempo.core.index.facts.RouteCounter;
 import io.tempo.core.index.facts.RouteSeries;
 import io.tempo.core.index.facts.RowGroupFacts;
+import io.tempo.core.index.facts.SelectedSpans;
 import io.tempo.core.index.facts.SeriesList;
 import io.tempo.core.index.facts.SpanFacts;
 import io.tempo.core.index.facts.StoredFacts;
@@ -17,6 +18,7 @@ import io.tempo.core.index.file.IndexFile;
 import io.tempo.core.memory.MemoryCategory;
 import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.recent.SegmentSlice;
+import io.tempo.core.tasks.SharedWork;
 import io.tempo.querier.facts.scan.FactSource;
 
 import java.io.IOException;
@@ -63,21 +65,11 @@ final class BlockFacts implements FactSource {
     private <T, E extends Exception> T cached(
             Object what, Class<T> type, SharedWork.Work<T, E> compute, ToLongFunction<T> bytes)
             throws E {
-        Object key = List.of(rowGroup, what);
         ColumnCache.Kind kind =
                 type == CountTable.class || type == RouteSeries.class
                         ? ColumnCache.Kind.FACTS
                         : ColumnCache.Kind.TRACE_ROWS;
-        return SharedWork.inTurn(
-                List.of(block.meta().identity(), key),
-                job,
-                () -> {
-                    T value = block.file().kept(kind, key, type);
-                    if (value == null && (value = compute.run()) != null) {
-                        block.file().keep(kind, key, value, bytes.applyAsLong(value));
-                    }
-                    return value;
-                });
+        return block.file().share(job).cached(kind, List.of(rowGroup, what), type, compute, bytes);
     }
 
     private RowGroupFacts rows() {
@@ -175,8 +167,12 @@ final class BlockFacts implements FactSource {
                 };
         if (rows() instanceof StoredFacts stored) {
             index.read(
-                    _ -> {
-                        stored.readSpans(traces, pages, job, noting);
+                    file -> {
+                        new SelectedSpans(
+                                        stored,
+                                        block.file().share(job),
+                                        List.of(rowGroup, file.size()))
+                                .read(traces, pages, noting);
                         return Optional.of(stored);
                     });
         }

@@ -67,6 +67,7 @@ final class RowFinder {
                         context.stats());
         ScanPlanner.Plan plan =
                 planner.plan(
+                        block,
                         index,
                         rowGroup,
                         stripes.get(),

@@ -1,14 +1,17 @@
 package io.tempo.querier;
 
+import io.tempo.core.block.BlockReader;
 import io.tempo.core.columns.Bounds;
 import io.tempo.core.columns.TraceTable;
 import io.tempo.core.columns.TraceTable.NumberField;
+import io.tempo.core.columns.ValueProbe;
 import io.tempo.core.index.copies.TraceCopyFile;
 import io.tempo.core.index.flat.FlatQuery;
 import io.tempo.core.index.flat.FlatScan;
 import io.tempo.core.index.rows.Filters;
 import io.tempo.core.index.search.Stripes;
 import io.tempo.core.memory.MemoryCategory;
+import io.tempo.core.parquet.ColumnCache;
 import io.tempo.core.search.MatchingTraces;
 import io.tempo.core.search.SearchRequest;
 import io.tempo.core.traceql.ErrorConditions;
@@ -60,6 +63,9 @@ final class ScanPlanner {
     /** Single traces are read instead of whole columns if at most one in this many is needed. */
     private static final int FEW = 24;
 
+    /** All traces with an attribute's value are read if at least one in this many is needed. */
+    private static final int SHARED_FACTOR = 8;
+
     /** A filter is tried if it passes at most this many spans for each trace. */
     private static final double MAX_PROBED_ROWS = 2;
 
@@ -107,12 +113,13 @@ final class ScanPlanner {
     }
 
     /**
-     * Plans the row group with that {@code number}, of which {@code table} has all traces.
+     * Plans the block's row group with that {@code number}, of which {@code table} has all traces.
      *
      * @param stripes those in which the value index has located all possible matches
      * @throws java.io.UncheckedIOException if the block cannot be read
      */
     Plan plan(
+            BlockReader block,
             BlockIndexReader index,
             int number,
             Stripes stripes,
@@ -145,13 +152,7 @@ final class ScanPlanner {
             possible.set(0, table.traceCount());
             Optional<Plan> few =
                     byFlatTable(index, number, probes, table, possible)
-                            .or(
-                                    () ->
-                                            byAttribute(
-                                                    List.of(index.block().identity(), number),
-                                                    probes,
-                                                    table,
-                                                    possible))
+                            .or(() -> byAttribute(block, number, probes, table, possible))
                             .or(() -> byException(index, number, table, visitor))
                             .or(() -> byTime(table));
             probes.forEach(probe -> stats.add(0, 0, probe.scan.bytesRead()));
@@ -244,7 +245,11 @@ final class ScanPlanner {
 
     /** An attribute that the flat table lacks has many values, so each of them is likely rare. */
     private Optional<Few> byAttribute(
-            Object rowGroup, List<Probe> probes, TraceTable table, BitSet possible) {
+            BlockReader block,
+            int rowGroup,
+            List<Probe> probes,
+            TraceTable table,
+            BitSet possible) {
         for (Probe probe : probes) {
             for (FieldExpression condition : SpanRelations.conditions(filters.get(probe.filter))) {
                 if (condition instanceof FieldExpression.BinaryOperation test
@@ -252,18 +257,31 @@ final class ScanPlanner {
                         && test.operator() == Operator.EQUAL
                         && probe.scan.substitutes().containsAll(PlanColumns.of(field))) {
                     job.begin(MemoryCategory.SCAN, 0);
-                    // The queries of a UI page come together, and the first leaves the rows in the
-                    // cache.
                     BitSet traces =
-                            SharedWork.inTurn(
-                                            List.of(rowGroup, condition.text()),
-                                            job,
-                                            () -> withText(field, test.right(), table))
-                                    .orElseGet(() -> passing(condition, table));
+                            block.file()
+                                    .share(job)
+                                    .cached(
+                                            ColumnCache.Kind.TRACE_ROWS,
+                                            List.of(ScanPlanner.class, rowGroup, test.text()),
+                                            BitSet.class,
+                                            () ->
+                                                    withText(field, test.right(), table)
+                                                            .orElseGet(() -> passing(test, table)),
+                                            found ->
+                                                    found.size() / Byte.SIZE
+                                                            + 2L * test.text().length());
                     fragmentTests.addFilter(probe.filter, table, traces);
                     possible.and(traces);
                     if (areFew(possible, table)) {
-                        return Optional.of(new Few(possible, "narrowed by " + field.text()));
+                        // The value's own rows are cached for all queries about it.
+                        boolean isShared =
+                                areFew(traces, table)
+                                        && traces.cardinality()
+                                                <= SHARED_FACTOR * possible.cardinality();
+                        return Optional.of(
+                                new Few(
+                                        isShared ? (BitSet) traces.clone() : possible,
+                                        "narrowed by " + field.text()));
                     }
                 }
             }
@@ -276,7 +294,7 @@ final class ScanPlanner {
             FieldExpression.Attribute field, FieldExpression value, TraceTable table) {
         return value instanceof FieldExpression.Literal(Static.StringValue(String text), _)
                         && !text.isEmpty()
-                ? table.tracesWithText(PlanColumns.of(field), text)
+                ? table.tracesWith(PlanColumns.of(field), ValueProbe.equalTo(text))
                 : Optional.empty();
     }
 

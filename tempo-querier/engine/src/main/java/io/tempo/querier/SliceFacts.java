@@ -12,6 +12,7 @@ import io.tempo.core.index.facts.TraceFacts;
 import io.tempo.core.memory.MemoryCategory;
 import io.tempo.core.recent.SegmentSlice;
 import io.tempo.core.search.MatchingTraces;
+import io.tempo.core.tasks.SharedWork;
 import io.tempo.core.traceql.TraceQl;
 import io.tempo.querier.facts.scan.FactSource;
 
@@ -43,7 +44,7 @@ final class SliceFacts implements FactSource {
     private TableFacts rows() {
         if (rows == null) {
             slice = unjudged().isEmpty() ? whole : whole.startingBy(latestStartNanos);
-            rows = SharedWork.inTurn(slice.identity(), context.job(), this::makeRows);
+            rows = SharedWork.inTurn(slice.identity(), context.job()::await, this::makeRows);
             context.job().beforeDecode(rows.traces().decodedBytes());
             context.stats().add(rows.traces().size(), 0, 0);
         }
@@ -103,7 +104,7 @@ final class SliceFacts implements FactSource {
         rows();
         return SharedWork.inTurn(
                 List.of(slice.identity(), query),
-                context.job(),
+                context.job()::await,
                 () -> {
                     BitSet found = slice.kept(query, BitSet.class);
                     if (found == null) {

@@ -201,7 +201,7 @@ final class TableRun {
         TraceTable table = block.table(rowGroup, job);
         try {
             job.begin(MemoryCategory.FETCH, 0);
-            ScanPlanner.Plan plan = planner.plan(index, rowGroup, stripes, table, visitor);
+            ScanPlanner.Plan plan = planner.plan(block, index, rowGroup, stripes, table, visitor);
             steps.merge(plan.step(), 1, Integer::sum);
             switch (plan) {
                 case ScanPlanner.Striped(Stripes few, _) -> {

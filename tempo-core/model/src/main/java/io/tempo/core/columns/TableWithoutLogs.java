@@ -584,11 +584,6 @@ public final class TableWithoutLogs implements TraceTable {
     }
 
     @Override
-    public Optional<BitSet> tracesWithText(List<TableColumn> columns, String text) {
-        return stored.tracesWithText(columns, text);
-    }
-
-    @Override
     public TraceTable part(int fromTrace, int toTrace) {
         return of(stored.part(fromTrace, toTrace), keepsRecords);
     }

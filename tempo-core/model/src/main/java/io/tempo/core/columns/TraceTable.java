@@ -215,11 +215,6 @@ public interface TraceTable {
         return Optional.empty();
     }
 
-    /** Likewise for one text, which is not empty. Later queries may reuse the result. */
-    default Optional<BitSet> tracesWithText(List<TableColumn> columns, String text) {
-        return Optional.empty();
-    }
-
     /**
      * Some of the traces, from one to before another, in place of this table; otherwise as {@link
      * #select}.

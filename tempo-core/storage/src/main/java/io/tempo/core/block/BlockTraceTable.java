@@ -15,7 +15,6 @@ import io.tempo.core.columns.ValueProbe;
 import io.tempo.core.model.AttributeScope;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.model.ValueType;
-import io.tempo.core.parquet.ColumnCache.Kind;
 import io.tempo.core.parquet.LeafData;
 
 import java.io.IOException;
@@ -401,24 +400,6 @@ final class BlockTraceTable implements TraceTable {
     @Override
     public Optional<BitSet> tracesWith(List<TableColumn> columns, ValueProbe probe) {
         return read(() -> new ProbedLeaves(rows, probe).search(columns, this::attributes));
-    }
-
-    @Override
-    public Optional<BitSet> tracesWithText(List<TableColumn> columns, String text) {
-        Object key = List.of(rows.rowGroup, columns, text);
-        BitSet kept = rows.isWhole() ? rows.file.kept(Kind.TRACES_WITH_TEXT, key, BitSet.class) : null;
-        if (kept != null) {
-            return Optional.of((BitSet) kept.clone());
-        }
-        Optional<BitSet> found = tracesWith(columns, ValueProbe.equalTo(text));
-        found.ifPresent(
-                traces ->
-                        rows.file.keep(
-                                Kind.TRACES_WITH_TEXT,
-                                key,
-                                traces.clone(),
-                                traces.size() / Byte.SIZE + 2L * key.toString().length()));
-        return found;
     }
 
     @Override

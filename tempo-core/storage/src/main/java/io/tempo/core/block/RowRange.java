@@ -14,13 +14,17 @@ import io.tempo.core.parquet.SeenLevels;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntUnaryOperator;
 
 /**
  * Some rows (traces) of one row group, and how to get at their leaves. Nothing is kept but {@link
  * #structure} and the trace ids; those of a whole row group, and some {@link #spanStarts}, stay in
- * the file's cache. Not thread-safe.
+ * the file's cache. So do the leaves of a query's {@linkplain Rows#areSparse sparse} rows. Not
+ * thread-safe.
  */
 public final class RowRange {
 
@@ -37,6 +41,10 @@ public final class RowRange {
     private final Rows selected;
     private final boolean whole;
     private final SeenLevels levels = new SeenLevels();
+
+    /** By leaf, what is shared with the cache, which may evict it; null unless rows are cached. */
+    private final Map<Integer, LeafData> cachedLeaves;
+
     private Structure structure;
     private long[] knownIds;
 
@@ -65,6 +73,7 @@ public final class RowRange {
         this.selected = rows;
         this.whole = rows.count() == file.rows(rowGroup);
         this.structureLeaf = schema.spanKind;
+        this.cachedLeaves = rows.areSparse() && file.keepsSelections() ? new HashMap<>() : null;
     }
 
     public int rows() {
@@ -114,6 +123,10 @@ public final class RowRange {
 
     /** The entries of a leaf in these rows. */
     public LeafData read(int leaf) throws IOException {
+        return cachedLeaves == null ? decode(leaf) : cached(leaf).copy();
+    }
+
+    private LeafData decode(int leaf) throws IOException {
         try {
             return whole
                     ? file.read(rowGroup, leaf)
@@ -123,6 +136,76 @@ public final class RowRange {
         }
     }
 
+    private LeafData cached(int leaf) throws IOException {
+        LeafData data = cachedLeaves.get(leaf);
+        if (data == null) {
+            data =
+                    file.cached(
+                            Kind.SELECTED_ROWS,
+                            keyOf(leaf),
+                            LeafData.class,
+                            () -> decode(leaf).withUsedStrings(),
+                            decoded -> decoded.memoryBytes() + (long) Integer.BYTES * rows());
+            use(leaf, data);
+        }
+        return data;
+    }
+
+    private Object keyOf(int leaf) {
+        return List.of(rowGroup, leaf, selected);
+    }
+
+    private void use(int leaf, LeafData data) {
+        file.gate().beforeDecode(data.memoryBytes());
+        cachedLeaves.put(leaf, data);
+    }
+
+    /** Fetches the pages of some leaves. */
+    private interface Fetch {
+        void of(int[] leaves) throws IOException;
+    }
+
+    /**
+     * Fetches the leaves that are not cached. Those of cached rows are decoded at once: concurrent
+     * requests then fetch nothing, and later ones do not fetch leaves that turned out unneeded.
+     */
+    private void readAhead(int[] leaves, Fetch fetch) throws IOException {
+        if (cachedLeaves == null || !file.isRemote()) {
+            fetch(cachedLeaves == null ? leaves : uncached(leaves), fetch);
+            return;
+        }
+        file.inTurn(
+                List.of(rowGroup, selected),
+                () -> {
+                    int[] missing = uncached(leaves);
+                    fetch(missing, fetch);
+                    for (int i = 0; i < missing.length && !file.gate().isOnlyReading(); i++) {
+                        cached(missing[i]);
+                    }
+                    return null;
+                });
+    }
+
+    private int[] uncached(int[] leaves) {
+        for (int leaf : leaves) {
+            LeafData data =
+                    cachedLeaves.containsKey(leaf)
+                            ? null
+                            : file.kept(Kind.SELECTED_ROWS, keyOf(leaf), LeafData.class);
+            if (data != null) {
+                use(leaf, data);
+            }
+        }
+        return Arrays.stream(leaves).filter(leaf -> !cachedLeaves.containsKey(leaf)).toArray();
+    }
+
+    private void fetch(int[] leaves, Fetch fetch) throws IOException {
+        try {
+            fetch.of(leaves);
+        } catch (IOException e) {
+            throw new IOException(name + ": row group " + rowGroup + ": " + e.getMessage(), e);
+        }
+    }
     /** The definition levels of a leaf; of the whole row group, which this has to be. */
     byte[] readDefinitionLevels(int leaf) throws IOException {
         try {
@@ -232,24 +315,18 @@ public final class RowRange {
 
     /** Reads what the leaves will need, with few reads. */
     void prefetch(int[] leaves) throws IOException {
-        try {
-            if (whole) {
-                file.prefetch(rowGroup, leaves);
-            } else {
-                file.prefetchRows(rowGroup, leaves, selected);
-            }
-        } catch (IOException e) {
-            throw new IOException(name + ": row group " + rowGroup + ": " + e.getMessage(), e);
-        }
+        readAhead(
+                leaves,
+                whole
+                        ? some -> file.prefetch(rowGroup, some)
+                        : some -> file.prefetchRows(rowGroup, some, selected));
     }
 
     /** As {@link ParquetFile#hold}, for these rows. */
     void hold(BitSet leaves, BitSet dictionaryLeaves) throws IOException {
-        try {
-            file.hold(rowGroup, selected, leaves, dictionaryLeaves);
-        } catch (IOException e) {
-            throw new IOException(name + ": row group " + rowGroup + ": " + e.getMessage(), e);
-        }
+        readAhead(
+                leaves.stream().toArray(),
+                some -> file.hold(rowGroup, selected, some, dictionaryLeaves));
     }
 
     /** The dictionary of a leaf's chunk; null if it has none, or there is no such leaf. */

@@ -47,9 +47,12 @@ public final class ColumnCache {
         TRACE_ROWS("parquet-trace-rows", 1),
         /** The sums of the rows of a block. */
         FACTS("parquet-census", 1),
-        /** The traces of a row group that have one text, which each request of a page looks for. */
-        TRACES_WITH_TEXT("parquet-traces-with-text", 1),
 
+        /**
+         * The columns and span facts of a few scattered rows, such as one customer's. These lie in
+         * nearly every page, so each request would decompress whole columns again.
+         */
+        SELECTED_ROWS("parquet-selected-rows", SELECTION_TIER),
         FILE("parquet-file");
 
         private final String role;
@@ -83,13 +86,20 @@ public final class ColumnCache {
     private static final int OVERHEAD_BYTES = 128;
 
     private static final int MAX_SCHEMAS = 64;
-    private static final int TIERS = 3;
+    private static final int SELECTION_TIER = 2;
+    private static final int TIERS = 4;
+
+    /** One selection takes at most the cache's limit divided by this. */
+    private static final int SELECTION_DIVISOR = 32;
 
     /** Of the bytes that lower tiers leave, for each tier but the last. */
-    private static final double TIER_SHARE = 0.8;
+    private static final double[] TIER_SHARES = {0.8, 0.8, 0.6};
 
     /** For so long these tiers keep a part that is not used. */
     private static final Duration CLAIM = Duration.ofMinutes(15);
+
+    /** Shorter, since a full tier prefers what was used often to the next customer's rows. */
+    private static final Duration SELECTION_CLAIM = Duration.ofMinutes(3);
 
     private volatile long maxBytes;
     private final List<Cache<Key, Part>> tiers;
@@ -120,7 +130,8 @@ public final class ColumnCache {
 
     private Cache<Key, Part> newTier(int tier) {
         Caffeine<Object, Object> builder = Caffeine.newBuilder();
-        return (tier < TIERS - 1 ? builder.expireAfterAccess(CLAIM) : builder)
+        Duration claim = tier == SELECTION_TIER ? SELECTION_CLAIM : CLAIM;
+        return (tier < TIERS - 1 ? builder.expireAfterAccess(claim) : builder)
                 .maximumWeight(maxBytes)
                 .weigher((Key key, Part part) -> part.bytes())
                 .evictionListener(
@@ -178,18 +189,27 @@ public final class ColumnCache {
      */
     void put(Object file, Kind kind, Object part, Object content, long bytes) {
         long weight = bytes + OVERHEAD_BYTES;
-        if (weight <= Math.min(MAX_PART_BYTES, maxBytes)) {
-            tiers.get(kind.tier).put(new Key(file, kind, part), new Part(content, (int) weight));
+        long limit = kind.tier == SELECTION_TIER ? maxBytes / SELECTION_DIVISOR : maxBytes;
+        if (weight <= Math.min(MAX_PART_BYTES, limit)) {
+            Key key = new Key(file, kind, part);
+            tiers.get(kind.tier).put(key, new Part(content, (int) weight));
+            // A job may outlast its block, whose spans must not return after dropClosed.
+            if (kind.tier == SELECTION_TIER && isClosed(file)) {
+                tiers.get(kind.tier).invalidate(key);
+            }
             if (kind.tier < TIERS - 1) {
                 divide();
             }
         }
     }
 
+    private static boolean isClosed(Object file) {
+        return file instanceof Owner owner && !owner.isOpen();
+    }
     /** Drops the parts of files whose {@link Owner} has closed them. Visits all parts. */
     public void dropClosed() {
         for (Cache<Key, Part> tier : tiers) {
-            tier.asMap().keySet().removeIf(key -> key.file instanceof Owner file && !file.isOpen());
+            tier.asMap().keySet().removeIf(key -> isClosed(key.file));
         }
         divide();
     }
@@ -232,8 +252,9 @@ public final class ColumnCache {
 
     private synchronized void divide() {
         long left = maxBytes;
-        for (Cache<Key, Part> tier : tiers.subList(0, TIERS - 1)) {
-            tier.policy().eviction().orElseThrow().setMaximum((long) (TIER_SHARE * left));
+        for (int i = 0; i < TIERS - 1; i++) {
+            Cache<Key, Part> tier = tiers.get(i);
+            tier.policy().eviction().orElseThrow().setMaximum((long) (TIER_SHARES[i] * left));
             left = Math.max(0, left - bytes(tier));
         }
         tiers.getLast().policy().eviction().orElseThrow().setMaximum(left);

@@ -2,6 +2,9 @@ package io.tempo.core.parquet;
 
 import io.tempo.core.columns.ByteStrings;
 
+import java.util.Arrays;
+import java.util.BitSet;
+
 /**
  * The content of one leaf column over some rows, decoded: what is written from, and what is read
  * into. An entry is a (repetition level, definition level) pair; it carries a value only if its
@@ -42,6 +45,43 @@ public record LeafData(
             bytes += strings.length(ids[i]);
         }
         return bytes;
+    }
+
+    /**
+     * The same with only the strings that its values use, in the same order, so that it does not
+     * hold a whole dictionary.
+     */
+    public LeafData withUsedStrings() {
+        if (ids == null) {
+            return this;
+        }
+        BitSet marks = new BitSet();
+        Arrays.stream(ids, 0, valueCount).forEach(marks::set);
+        int[] used = marks.stream().toArray();
+        int[] renumbered = new int[valueCount];
+        Arrays.setAll(renumbered, value -> Arrays.binarySearch(used, ids[value]));
+        ByteStrings own = new LeafData(0, null, null, used.length, used, strings, null).gathered().strings;
+        return new LeafData(entries, repetition, definition, valueCount, renumbered, own, null);
+    }
+
+    /** The same with arrays of its own, which the caller may change. */
+    public LeafData copy() {
+        return new LeafData(
+                entries,
+                repetition == null ? null : repetition.clone(),
+                definition == null ? null : definition.clone(),
+                valueCount,
+                ids == null ? null : ids.clone(),
+                strings,
+                numbers == null ? null : numbers.clone());
+    }
+
+    /** Heap bytes held, about. */
+    public long memoryBytes() {
+        return 2L * entries
+                + (strings == null
+                        ? (long) Long.BYTES * valueCount
+                        : (long) Integer.BYTES * valueCount + strings.memoryBytes());
     }
 
     /** The same with a copy of each value's string, in their order and without ids. */

@@ -5,6 +5,7 @@ import io.tempo.core.columns.ByteStrings;
 import io.tempo.core.parquet.ColumnCache.Kind;
 import io.tempo.core.parquet.schema.ParquetSchema;
 import io.tempo.core.parquet.schema.PhysicalType;
+import io.tempo.core.tasks.SharedWork;
 
 import org.apache.parquet.format.PageType;
 
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.ToLongFunction;
 
 /**
  * A Parquet file opened for reading. The footer is read once and kept; page indexes and
@@ -38,7 +40,7 @@ public final class ParquetFile {
     private final PageIndexes indexes;
     private final Fetcher fetcher;
     private final DecodedBytes decoded;
-
+    private final ReadThrottle gate;
     /** Dictionaries that were asked for and whose chunk has not been decoded since. */
     private final ConcurrentHashMap<ChunkMeta, ChunkDecoder.Dictionary> dictionaries =
             new ConcurrentHashMap<>();
@@ -49,6 +51,7 @@ public final class ParquetFile {
         this.indexes = new PageIndexes(footer, kept);
         this.fetcher = new Fetcher(reader, gate);
         this.decoded = new DecodedBytes(gate);
+        this.gate = gate;
     }
 
     /**
@@ -109,6 +112,46 @@ public final class ParquetFile {
      */
     public void keep(Kind kind, Object part, Object content, long bytes) {
         kept.put(kind, part, content, bytes);
+    }
+
+    /**
+     * Returns what is {@linkplain #keep kept}, or else computes and keeps it, once for concurrent
+     * callers. A result of null is not kept.
+     */
+    public <T, E extends Exception> T cached(
+            Kind kind,
+            Object part,
+            Class<T> type,
+            SharedWork.Work<T, E> compute,
+            ToLongFunction<T> bytes)
+            throws E {
+        return inTurn(
+                List.of(kind, part),
+                () -> {
+                    T value = kept(kind, part, type);
+                    if (value == null && (value = compute.run()) != null) {
+                        keep(kind, part, value, bytes.applyAsLong(value));
+                    }
+                    return value;
+                });
+    }
+
+    /** As {@link SharedWork#inTurn}, among the views of this file. */
+    public <T, E extends Exception> T inTurn(Object key, SharedWork.Work<T, E> work) throws E {
+        return SharedWork.inTurn(List.of(kept, key), gate::await, work);
+    }
+
+    /**
+     * Whether {@link Kind#SELECTED_ROWS} should be kept: this is a query's view of a block, whose
+     * parts are dropped with it. Compaction and indexing read rows only once.
+     */
+    public boolean keepsSelections() {
+        return !gate.equals(ReadThrottle.OPEN) && kept.file() instanceof ColumnCache.Owner;
+    }
+
+    /** The gate of this view. */
+    public ReadThrottle gate() {
+        return gate;
     }
 
     /** Heap bytes that the footer takes, about; what is in the cache is counted there. */
@@ -751,10 +794,10 @@ public final class ParquetFile {
      * @param leaves whose pages are needed
      * @param dictionaryLeaves of which only the dictionary is needed
      */
-    public void hold(int rowGroup, Rows rows, BitSet leaves, BitSet dictionaryLeaves)
+    public void hold(int rowGroup, Rows rows, int[] leaves, BitSet dictionaryLeaves)
             throws IOException {
         List<Fetcher.Range> ranges = new ArrayList<>();
-        for (int leaf : leaves.stream().toArray()) {
+        for (int leaf : leaves) {
             if (rows.count() == rows(rowGroup)) {
                 addWhole(chunk(rowGroup, leaf), ranges);
             } else {

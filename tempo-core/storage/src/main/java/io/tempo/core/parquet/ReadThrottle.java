@@ -26,4 +26,16 @@ public interface ReadThrottle {
 
     /** The columns of the view are about to take this many heap bytes more; may be 0. */
     default void beforeDecode(long bytes) {}
+
+    /** Runs a wait for another thread, during which this one needs no processor. */
+    default void await(Runnable wait) {
+        beforeRead(0);
+        wait.run();
+        afterRead();
+    }
+
+    /** Whether the thread stays without a processor even after its reads have ended. */
+    default boolean isOnlyReading() {
+        return false;
+    }
 }

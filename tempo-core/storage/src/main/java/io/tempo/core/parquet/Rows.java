@@ -6,6 +6,8 @@ import java.util.stream.IntStream;
 
 /** Some rows of a row group, in ascending order: a range, or single ones. Immutable. */
 public final class Rows {
+    private static final int SPARSE = 16;
+
     private final int from;
     private final int to;
 
@@ -58,6 +60,32 @@ public final class Rows {
     /** The row after the last. */
     public int to() {
         return to;
+    }
+
+    /** As {@link #areSparse(int, int)}. */
+    public boolean areSparse() {
+        return areSparse(count(), to - from);
+    }
+
+    /**
+     * Whether {@code count} rows are so few among the {@code extent} rows from their first to their
+     * last that they are much smaller than the pages that hold them.
+     */
+    public static boolean areSparse(int count, int extent) {
+        return count > 0 && count <= extent / SPARSE;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof Rows rows
+                && from == rows.from
+                && to == rows.to
+                && Arrays.equals(single, rows.single);
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * (31 * from + to) + Arrays.hashCode(single);
     }
 
     /** The pages that hold them. */

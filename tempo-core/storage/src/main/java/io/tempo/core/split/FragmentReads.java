@@ -66,6 +66,11 @@ final class FragmentReads implements ReadThrottle {
     }
 
     @Override
+    public boolean isOnlyReading() {
+        return isInRound;
+    }
+
+    @Override
     public void beforeDecode(long bytes) {
         if (isInRound) {
             beforeRead(bytes);

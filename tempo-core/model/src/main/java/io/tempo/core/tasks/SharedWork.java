@@ -1,20 +1,19 @@
-package io.tempo.querier;
+package io.tempo.core.tasks;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-
-import io.tempo.core.parquet.ReadThrottle;
 
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Consumer;
 
 /**
  * Makes jobs that need the same result run one after the other, so that only the first computes it
  * and the others find it in a cache. This matters because the requests of a UI page arrive at the
  * same time. Thread-safe.
  */
-final class SharedWork {
+public final class SharedWork {
     private static final long CHECK_MILLIS = 50;
 
     /**
@@ -26,26 +25,25 @@ final class SharedWork {
 
     /** A computation that checks its cache first. */
     @FunctionalInterface
-    interface Work<T, E extends Exception> {
+    public interface Work<T, E extends Exception> {
         T run() throws E;
     }
 
     private SharedWork() {}
 
     /**
-     * Does some work once no other job does that with the same key; it waits without a processor.
+     * Does some work once no other job does that with the same key. If that job fails, this one
+     * computes the result itself.
+     *
+     * @param waiting runs each short wait; it may throw to cancel this job
      */
-    static <T, E extends Exception> T inTurn(Object key, ReadThrottle throttle, Work<T, E> work)
-            throws E {
+    public static <T, E extends Exception> T inTurn(
+            Object key, Consumer<Runnable> waiting, Work<T, E> work) throws E {
         CountDownLatch own = new CountDownLatch(1);
         try {
             CountDownLatch other = RUNNING.putIfAbsent(key, own);
             for (int checks = 0; other != null && checks < MAX_CHECKS; checks++) {
-                throttle.beforeRead(0);
-                var _ =
-                        Uninterruptibles.awaitUninterruptibly(
-                                other, Duration.ofMillis(CHECK_MILLIS));
-                throttle.afterRead();
+                waiting.accept(shortWaitFor(other));
                 other = RUNNING.putIfAbsent(key, own);
             }
             return work.run();
@@ -53,5 +51,11 @@ final class SharedWork {
             RUNNING.remove(key, own);
             own.countDown();
         }
+    }
+
+    private static Runnable shortWaitFor(CountDownLatch other) {
+        return () -> {
+            var _ = Uninterruptibles.awaitUninterruptibly(other, Duration.ofMillis(CHECK_MILLIS));
+        };
     }
 }
