@@ -12,6 +12,7 @@ import io.opentelemetry.proto.trace.v1.Status;
 import io.opentelemetry.proto.trace.v1.TracesData;
 import io.tempo.core.block.BlockSpec;
 import io.tempo.core.block.BlockVersion;
+import io.tempo.core.columns.SpanColumns;
 import io.tempo.core.memory.MemoryPool;
 import io.tempo.core.testing.TestBlocks;
 import io.tempo.querier.TestQueriers;
@@ -240,6 +241,10 @@ public final class SpanSource {
     SpanSource onJob(Consumer<Job> listener) {
         jobListener = listener;
         return this;
+    }
+
+    SpanColumns columns() {
+        return TraceColumns.of(spans.build());
     }
 
     /** A question to the traces. */

@@ -77,6 +77,7 @@ public final class QueryFrontend {
                         config,
                         new QueryJournal(config, metrics));
         this.joins = new SharedJoins(memory.pool());
+        stores.indexes.blocks().onRetain(joins::retain);
         this.traces = new TraceLookup(queue, stores.indexes.blocks().pins(), stores.compactedBlocksReadable, clock);
     }
 

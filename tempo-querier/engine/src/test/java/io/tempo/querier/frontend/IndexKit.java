@@ -73,6 +73,8 @@ public final class IndexKit {
     /** A query-frontend with a querier, whose caches are empty at first. */
     public final class Server implements AutoCloseable {
         public final BucketReads reads = new BucketReads();
+        public final BlockStore own =
+                new BlockStore(reads.over(objects), 1 << 26, 1 << 24, new ColumnCache(1 << 26));
         public final QueryFrontend frontend;
         private final BlockList list = new BlockList(Clock.systemUTC());
         private final ResultCache results = ResultCache.of(list, resultCacheBytes);
@@ -86,8 +88,6 @@ public final class IndexKit {
         }
 
         public Server(QueryMemory memory, ScanScheduler scans) {
-            BlockStore own =
-                    new BlockStore(reads.over(objects), 1 << 26, 1 << 24, new ColumnCache(1 << 26));
             poll();
             FrontendMetrics metrics = new FrontendMetrics(new SimpleMeterRegistry());
             queue = new JobQueue(CONFIG.maxOutstandingPerTenant(), metrics);

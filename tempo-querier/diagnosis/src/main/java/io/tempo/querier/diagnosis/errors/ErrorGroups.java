@@ -23,6 +23,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -52,6 +53,9 @@ public final class ErrorGroups {
 
     /** A group for each single error. */
     private final Map<ErrorKey, ErrorGroup> byKey = new HashMap<>();
+
+    /** The errors that are not noise; null until {@link #counted} is called. */
+    private Map<ErrorKey, CountedError> counted;
 
     private final List<ErrorGroup> groups;
     private final UnaryOperator<String> services;
@@ -104,11 +108,19 @@ public final class ErrorGroups {
     /** Returns each error that is not noise, also those whose messages share a group. */
     public List<CountedError> errors() {
         Map<String, CountedError> byId = new TreeMap<>();
-        byKey.values().stream()
-                .filter(one -> !one.isNoise())
-                .map(ErrorGroup::counted)
-                .forEach(error -> byId.merge(error.id(), error, CountedError::plus));
+        counted().values().forEach(error -> byId.merge(error.id(), error, CountedError::plus));
         return List.copyOf(byId.values());
+    }
+
+    private Map<ErrorKey, CountedError> counted() {
+        if (counted == null) {
+            counted =
+                    new LinkedHashMap<>(
+                            Maps.transformValues(
+                                    Maps.filterValues(byKey, one -> !one.isNoise()),
+                                    ErrorGroup::counted));
+        }
+        return counted;
     }
 
     /**
@@ -121,8 +133,8 @@ public final class ErrorGroups {
         List<ErrorGroup> parts = new ArrayList<>();
         for (ErrorGroup group : groups) {
             group.members().stream()
+                    .filter(key -> counted().containsKey(key) && wanted.test(counted.get(key).id()))
                     .map(byKey::get)
-                    .filter(one -> !one.isNoise() && wanted.test(one.counted().id()))
                     .map(one -> new ErrorGroup(group.key(), one.key(), one.tally()))
                     .reduce(ErrorGroup::add)
                     .ifPresent(

@@ -39,23 +39,18 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
     private static final int RECOVERY_REQUESTS = 5;
 
     /**
-     * Finds the incidents of one environment.
+     * Finds the anomalies of one environment.
      *
      * @param skipped the series that are not searched for slowdowns
-     * @param arrivedSecond all spans before this second have arrived; silences are searched only up
-     *     to it
-     * @param rangeEnd the last second of the queried time range
+     * @param arrivedStep all spans before this step have arrived; silences are searched only up to
+     *     it
      */
-    static List<DetectedIncident> in(
-            SeriesSet series, Set<SeriesKey> skipped, long arrivedSecond, long rangeEnd)
+    static List<Anomaly> anomaliesIn(SeriesSet series, Set<SeriesKey> skipped, int arrivedStep)
             throws InterruptedException {
-        TimeGrid grid = series.grid();
-
         List<Anomaly> anomalies = new ArrayList<>(AnomalyDetector.in(series, skipped));
         anomalies.addAll(
-                SilenceDetector.in(
-                        series, Math.clamp(grid.stepOf(arrivedSecond), 0, grid.steps())));
-        return of(anomalies, series, rangeEnd);
+                SilenceDetector.in(series, Math.clamp(arrivedStep, 0, series.grid().steps())));
+        return List.copyOf(anomalies);
     }
 
     /** Finds errors and slowdowns among the traces of a filter, which may stop without a fault. */
@@ -65,7 +60,8 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
         return of(AnomalyDetector.in(series, Set.of()), series, rangeEnd);
     }
 
-    private static List<DetectedIncident> of(List<Anomaly> found, SeriesSet series, long rangeEnd) {
+    /** Groups anomalies into incidents; {@code rangeEnd} is the queried range's last second. */
+    static List<DetectedIncident> of(List<Anomaly> found, SeriesSet series, long rangeEnd) {
         return Fault.among(found, series).stream()
                 .map(fault -> of(fault, series, rangeEnd))
                 .toList();

@@ -48,11 +48,13 @@ final class ErrorAssignment {
     private final ErrorClaims claims;
     private final Map<String, Claim> claimed;
 
-    /** Counts the errors of {@code traces}, which must be those in the time of the incident. */
-    ErrorAssignment(RatedIncident rated, FilteredTraces traces) throws InterruptedException {
+    /**
+     * Takes the {@code groups} of {@code traces}, which must be those in the time of the incident.
+     */
+    ErrorAssignment(RatedIncident rated, FilteredTraces traces, ErrorGroups groups) {
         this.rated = rated;
         this.traces = traces;
-        groups = ErrorGroups.of(traces);
+        this.groups = groups;
         errors = groups.errors();
         claims = new ErrorClaims(rated.detected(), errors, traces.filter());
         claimed = claims.all();

@@ -24,15 +24,21 @@ final class ErrorDescriber {
     private final RatedIncident rated;
     private final DetectedIncident detected;
     private final FilteredTraces filteredTraces;
+    private final LatestErrors latest;
     private final IncidentText wording;
 
     /** Null until {@link #assignment} is called. */
     private ErrorAssignment assignment;
 
-    ErrorDescriber(RatedIncident rated, FilteredTraces filteredTraces, IncidentText wording) {
+    ErrorDescriber(
+            RatedIncident rated,
+            FilteredTraces filteredTraces,
+            LatestErrors latest,
+            IncidentText wording) {
         this.rated = rated;
         this.detected = rated.detected();
         this.filteredTraces = filteredTraces;
+        this.latest = latest;
         this.wording = wording;
     }
 
@@ -175,7 +181,8 @@ final class ErrorDescriber {
 
     private ErrorAssignment assignment() throws InterruptedException {
         if (assignment == null) {
-            assignment = new ErrorAssignment(rated, filteredTraces);
+            assignment =
+                    new ErrorAssignment(rated, filteredTraces, latest.groupsOf(filteredTraces));
         }
         return assignment;
     }

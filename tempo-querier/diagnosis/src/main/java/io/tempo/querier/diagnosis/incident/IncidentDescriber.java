@@ -42,14 +42,18 @@ final class IncidentDescriber {
      * Creates a describer. {@code filteredTraces} must hold the queried traces in the time of the
      * incident, and count their errors.
      */
-    IncidentDescriber(RatedIncident rated, FilteredTraces filteredTraces, Set<Detail> details) {
+    IncidentDescriber(
+            RatedIncident rated,
+            FilteredTraces filteredTraces,
+            LatestErrors latest,
+            Set<Detail> details) {
         this.rated = rated;
         this.detected = rated.detected();
         this.fault = detected.fault();
         this.filteredTraces = filteredTraces;
         this.details = details;
         wording = IncidentText.of(detected);
-        errors = new ErrorDescriber(rated, filteredTraces, wording);
+        errors = new ErrorDescriber(rated, filteredTraces, latest, wording);
     }
 
     /** Returns the described incident; empty if it affected none of the queried traces. */

@@ -1,10 +1,10 @@
 package io.tempo.querier.diagnosis.incident;
 
+import com.google.common.collect.Multimaps;
 import com.google.common.collect.Sets;
 
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.index.facts.RouteSeries;
-import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.core.index.facts.SeriesList;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.changes.ChangeReport;
@@ -12,7 +12,6 @@ import io.tempo.querier.diagnosis.changes.Changes;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Comparison;
 import io.tempo.querier.diagnosis.incident.IncidentReport.Incident;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
-import io.tempo.querier.diagnosis.incident.series.SlowestSeries;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.diagnosis.traces.FilteredTraces;
@@ -96,6 +95,7 @@ public final class Incidents {
     private final SeriesReader reader;
 
     private final IncidentLimits limits;
+    private final LatestErrors latest = new LatestErrors();
 
     /** All detected incidents, including those that ended before the queried range. */
     private final List<DetectedIncident> detections = new ArrayList<>();
@@ -287,19 +287,15 @@ public final class Incidents {
         long now = session.now().getEpochSecond();
         for (int after : STEPS_AFTER) {
             long horizon = horizonAfter((long) after * stepSeconds);
-            SeriesSet series = reader.read(gridUpTo(horizon));
-            Set<SeriesKey> skipped = limits.isLong() ? SlowestSeries.beyondLimit(series) : Set.of();
-            if (!skipped.isEmpty()) {
+            long arrived = Math.min(horizon + 1, now - ARRIVAL_SECONDS);
+            detections.clear();
+            detections.addAll(reader.detect(gridUpTo(horizon), arrived, limits.isLong()));
+            if (reader.skipsSeries()) {
                 warnings.add(
                         session.limited(
                                 "In this long time range, only the routes and dependencies with the"
                                     + " longest waits were searched for slowdowns. Choose a shorter"
                                     + " time to see all."));
-            }
-            long arrived = Math.min(horizon + 1, now - ARRIVAL_SECONDS);
-            detections.clear();
-            for (SeriesSet one : series.byEnvironment()) {
-                detections.addAll(DetectedIncident.in(one, skipped, arrived, rangeEnd));
             }
             if (horizon >= now - SeriesReader.RECENT_SECONDS
                     || detections.stream().noneMatch(one -> one.isIn(filter) && one.isCutOff())) {
@@ -489,7 +485,7 @@ public final class Incidents {
                         .toList();
         Set<Detail> others = Sets.difference(details, Set.of(Detail.ATTRIBUTES));
         Map<RatedIncident, Optional<Incident>> described = new LinkedHashMap<>();
-        for (RatedIncident one : chosen) {
+        for (RatedIncident one : limits.isLarge() ? chosen : simultaneousTogether(chosen)) {
             if (!limits.allowsMore(jobsOfDescribing(), sampled)) {
                 break;
             }
@@ -503,6 +499,22 @@ public final class Incidents {
                                             withAttributes.contains(one) ? details : others)));
         }
         return described;
+    }
+
+    /**
+     * Moves each incident up to the first one of the same time, for {@link LatestErrors}. It never
+     * passes one of a higher severity or another kind, for which no jobs might be left.
+     */
+    private static Collection<RatedIncident> simultaneousTogether(List<RatedIncident> incidents) {
+        return Multimaps.index(
+                        incidents,
+                        one ->
+                                List.of(
+                                        one.severity(),
+                                        one.detected().kind(),
+                                        one.detected().start(),
+                                        one.detected().end()))
+                .values();
     }
 
     private int jobsOfDescribing() {
@@ -529,11 +541,17 @@ public final class Incidents {
         Comparison times =
                 one.isFailing() ? null : ComparedTimes.of(one, detections, this::isTooLong);
         Optional<Incident> incident =
-                new IncidentDescriber(rated, fewestTracesOf(one, limit), details).incident(times);
+                new IncidentDescriber(
+                                rated, latest.reuse(fewestTracesOf(one, limit)), latest, details)
+                        .incident(times);
         if (incident.isEmpty() && silencing.contains(one)) {
             // A service that is down has no spans in the requests that fail because of it, so the
             // filter misses them. Use all traces instead.
-            return new IncidentDescriber(rated, tracesOf(one, filter.everything(), limit), details)
+            return new IncidentDescriber(
+                            rated,
+                            latest.reuse(tracesOf(one, filter.everything(), limit)),
+                            latest,
+                            details)
                     .incident(times);
         }
         return incident;

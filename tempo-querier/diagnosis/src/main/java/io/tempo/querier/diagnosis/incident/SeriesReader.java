@@ -1,17 +1,22 @@
 package io.tempo.querier.diagnosis.incident;
 
+import io.tempo.core.index.facts.SeriesKey;
 import io.tempo.core.index.facts.SeriesList;
+import io.tempo.core.index.file.Cacheable;
 import io.tempo.querier.diagnosis.DiagnosisFilter;
 import io.tempo.querier.diagnosis.incident.series.SeriesSet;
+import io.tempo.querier.diagnosis.incident.series.SlowestSeries;
 import io.tempo.querier.diagnosis.incident.series.TimeGrid;
 import io.tempo.querier.diagnosis.traces.DiagnosisSession;
 import io.tempo.querier.plan.ReadBudget;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.Set;
 import java.util.stream.Stream;
 
-/** Reads the time series of all routes for one request. Not thread-safe. */
+/** Reads the time series of all routes for one request, and searches them. Not thread-safe. */
 final class SeriesReader {
 
     /**
@@ -29,10 +34,27 @@ final class SeriesReader {
     /** The series of the coarse steps; null until they are read. */
     private SeriesList coarse;
 
-    /** The result of the latest {@link #read}. */
+    /** The result of the latest {@link #detect}, and this request's copy of its series. */
+    private Search latest;
+
     private SeriesSet searched;
 
-    private boolean isOverfull;
+    /** All that a {@link Search} depends on besides the spans. No filter is part of it. */
+    private record SearchKey(TimeGrid grid, int arrivedStep, boolean isLong) {}
+
+    /**
+     * The anomalies among all traces, which requests share. Immutable.
+     *
+     * @param series only to be copied
+     * @param anomalies those of each set of {@link SeriesSet#byEnvironment}
+     */
+    private record Search(
+            SeriesSet series,
+            List<List<Anomaly>> anomalies,
+            boolean skipsSeries,
+            boolean isOverfull,
+            long memoryBytes)
+            implements Cacheable {}
 
     SeriesReader(DiagnosisSession session, int stepSeconds, long rangeEnd) {
         this.session = session;
@@ -40,20 +62,58 @@ final class SeriesReader {
         this.rangeEnd = rangeEnd;
     }
 
-    /** Reads the series of a grid. The grids of all calls must have the same coarse steps. */
-    SeriesSet read(TimeGrid grid) throws InterruptedException {
+    /**
+     * Finds the incidents among all traces. The grids of all calls must have the same coarse steps.
+     *
+     * @param arrivedSecond all spans before this second have arrived
+     * @param isLong whether only the {@link SlowestSeries} are searched for slowdowns
+     */
+    List<DetectedIncident> detect(TimeGrid grid, long arrivedSecond, boolean isLong)
+            throws InterruptedException {
+        SearchKey key = new SearchKey(grid, grid.stepOf(arrivedSecond), isLong);
+        DiagnosisFilter time = timeOf(grid.firstSecond(), grid.second(grid.steps()));
+        searched = null;
+        long replaced = latest == null ? 0 : latest.memoryBytes;
+        latest = session.sharedOfRoutes(key, time, replaced, Search.class, () -> search(key));
+        searched = searched == null ? latest.series.copy(session::holdJoin) : searched;
+        List<SeriesSet> environments = searched.byEnvironment();
+        List<DetectedIncident> found = new ArrayList<>();
+        for (int i = 0; i < environments.size(); i++) {
+            found.addAll(
+                    DetectedIncident.of(latest.anomalies.get(i), environments.get(i), rangeEnd));
+        }
+        return found;
+    }
+
+    private Search search(SearchKey key) throws InterruptedException {
+        TimeGrid grid = key.grid;
         if (coarse == null && grid.coarseSteps() > 0) {
             coarse = routes(grid.firstSecond(), grid.fineSecond(), TimeGrid.COARSE_SECONDS);
         }
         SeriesList fine = routes(grid.fineSecond(), grid.second(grid.steps()), stepSeconds);
-        isOverfull = fine.isOverfull();
-        searched = of(grid, coarse == null ? List.of(fine) : List.of(coarse, fine));
-        return searched;
+        List<SeriesList> lists = coarse == null ? List.of(fine) : List.of(coarse, fine);
+        searched = of(grid, lists);
+        Set<SeriesKey> skipped = key.isLong ? SlowestSeries.beyondLimit(searched) : Set.of();
+        List<List<Anomaly>> anomalies = new ArrayList<>();
+        for (SeriesSet one : searched.byEnvironment()) {
+            anomalies.add(DetectedIncident.anomaliesIn(one, skipped, key.arrivedStep));
+        }
+        return new Search(
+                searched.copy(_ -> {}),
+                anomalies,
+                !skipped.isEmpty(),
+                fine.isOverfull(),
+                lists.stream().mapToLong(SeriesList::memoryBytes).sum());
+    }
+
+    /** Returns whether some series were not searched for slowdowns. */
+    boolean skipsSeries() {
+        return latest.skipsSeries;
     }
 
     /** Returns whether the series that were read leave no memory for those of a filter. */
     boolean isOverfull() {
-        return isOverfull;
+        return latest.isOverfull;
     }
 
     SeriesSet of(TimeGrid grid, SeriesList list) {
@@ -66,12 +126,16 @@ final class SeriesReader {
     }
 
     private SeriesList routes(long start, long end, int step) throws InterruptedException {
+        return session.routes(timeOf(start, end), step);
+    }
+
+    private DiagnosisFilter timeOf(long start, long end) {
         long first = Math.max(0, start);
         long last =
                 Math.min(
                         end - 1,
                         Math.max(rangeEnd, session.now().getEpochSecond() - RECENT_SECONDS));
-        return session.routes(DiagnosisFilter.of("", first, Math.max(first, last)), step);
+        return DiagnosisFilter.of("", first, Math.max(first, last));
     }
 
     /** Returns the day before each of some incidents, which is read on first use. */

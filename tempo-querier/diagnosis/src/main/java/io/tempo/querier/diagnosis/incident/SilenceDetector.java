@@ -101,25 +101,26 @@ final class SilenceDetector {
      */
     static List<SilenceAnomaly> in(SeriesSet series, int steps) {
         SilenceDetector search = new SilenceDetector(series, steps);
-
+        // Anomalies outlive the request, so their functions must not refer to its series.
+        TimeGrid grid = series.grid();
         if (series.services().size() > 1) {
             search.addRequests(
                     true,
                     "",
                     series.keys().stream().filter(key -> key.kind().isTraffic()).toList(),
-                    series.grid()::seconds);
+                    grid::seconds);
         }
         // While all services are silent, no single service is expected to send anything.
         List<SilenceAnomaly> blackouts =
                 search.found.stream().filter(one -> !one.subject().isProbe()).toList();
         Exposure time =
                 (from, to) -> {
-                    long seconds = search.grid.seconds(from, to);
+                    long seconds = grid.seconds(from, to);
                     for (Anomaly one : blackouts) {
                         seconds -=
                                 Math.max(
                                         0,
-                                        search.grid.seconds(
+                                        grid.seconds(
                                                 Math.max(from, one.from()),
                                                 Math.min(to, one.to())));
                     }

@@ -7,6 +7,7 @@ import io.tempo.core.counts.CountTable;
 import io.tempo.core.index.facts.RouteSeries;
 import io.tempo.core.index.facts.SeriesList;
 import io.tempo.core.index.facts.SummedFacts;
+import io.tempo.core.index.file.Cacheable;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.Caveats;
 import io.tempo.core.search.TraceMatch;
@@ -19,6 +20,7 @@ import io.tempo.querier.frontend.FactJobs;
 import io.tempo.querier.frontend.MetricsAnswer;
 import io.tempo.querier.frontend.Planning;
 import io.tempo.querier.frontend.TraceQuery;
+import io.tempo.querier.frontend.split.SharedJoins;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.SearchTask;
 import io.tempo.querier.job.SeriesTask;
@@ -72,7 +74,8 @@ public final class DiagnosisSession {
      *
      * @param now the time at which the request arrived
      * @param sharesJoins whether the session may reuse the traces that another request has put
-     *     together from several blocks, although spans may have arrived since
+     *     together from several blocks, and the anomalies that it has found, although spans may
+     *     have arrived since
      */
     public DiagnosisSession(
             DiagnosisQueries queries, Instant now, ReadBudget budget, boolean sharesJoins) {
@@ -180,8 +183,43 @@ public final class DiagnosisSession {
                 : storedSums().exactCounts(spec);
     }
 
-    boolean sharesJoins() {
-        return sharesJoins;
+    /**
+     * Returns whether work on some sources is shared with other requests. That is so if they are
+     * all blocks, which cannot change, or if this session allows it.
+     */
+    boolean shares(List<SourceSlice> sources) {
+        return sharesJoins || sources.stream().allMatch(SourceSlice::isBlock);
+    }
+
+    /** Makes an immutable value, or takes that of another request if this one {@link #shares}. */
+    <T extends Cacheable> T shared(
+            Record key, List<SourceSlice> sources, Class<T> type, SharedJoins.Joining<T> making)
+            throws InterruptedException {
+        return shares(sources)
+                ? queries.joins().get(key, sources, type, making, () -> unreadable().isEmpty())
+                : making.join();
+    }
+
+    /**
+     * Makes an immutable value from the {@link #routes} of a time range, or takes that of another
+     * request. Its memory stays reserved until the request ends.
+     *
+     * @param key has all that the value depends on besides the spans
+     * @param replacedBytes those of an earlier value that the caller no longer needs
+     */
+    public <T extends Cacheable> T sharedOfRoutes(
+            Record key,
+            DiagnosisFilter time,
+            long replacedBytes,
+            Class<T> type,
+            SharedJoins.Joining<T> making)
+            throws InterruptedException {
+        long before = joinBytes;
+        FactPlan plan = decide((planner, all) -> planner.sums(all, time.window()));
+        T value = shared(key, plan.sources(), type, making);
+        joinBytes = before - replacedBytes;
+        keepJoin(value.memoryBytes());
+        return value;
     }
 
     /**
@@ -222,7 +260,7 @@ public final class DiagnosisSession {
     }
 
     /** Accounts for memory that the request keeps until it ends. */
-    void keep(long bytes) {
+    public void keep(long bytes) {
         heldBytes += bytes;
         queries.hold(heldBytes);
     }

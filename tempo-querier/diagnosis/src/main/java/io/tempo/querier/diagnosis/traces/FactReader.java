@@ -1,7 +1,5 @@
 package io.tempo.querier.diagnosis.traces;
 
-import io.tempo.core.block.BlockIdentity;
-import io.tempo.core.block.BlockMeta;
 import io.tempo.core.counts.CountKey;
 import io.tempo.core.counts.CountSpec;
 import io.tempo.core.index.file.Cacheable;
@@ -45,13 +43,8 @@ public final class FactReader {
     /** Equal for readers of the same traces from the same sources. */
     record Key(ReadWindow window, JoinStrategy join, List<SourceId> sources) {}
 
-    /**
-     * The key of a listing that requests share.
-     *
-     * @param blocks recent data keeps its id when it is written as a block, and may have gained
-     *     spans
-     */
-    private record SharedKey(Key key, boolean isSmall, List<Optional<BlockIdentity>> blocks) {}
+    /** The key of a listing that requests share. */
+    private record SharedKey(ReadWindow window, JoinStrategy join, boolean isSmall) {}
 
     /** A join is valid only with the very listing from which it was made. */
     private record JoinKey(OrphanListing listing, int unsureTraces) {}
@@ -177,13 +170,9 @@ public final class FactReader {
      */
     OrphanListing listing() throws InterruptedException {
         if (listing == null) {
-            List<Optional<BlockIdentity>> blocks =
-                    plan.sources().stream()
-                            .map(one -> one.source().block().map(BlockMeta::identity))
-                            .toList();
             listing =
                     shared(
-                            new SharedKey(key(), plan.isSmall(), blocks),
+                            new SharedKey(plan.window(), plan.join(), plan.isSmall()),
                             OrphanListing.class,
                             () -> OrphanListing.read(session, this));
             session.keepJoin(listing.memoryBytes());
@@ -210,18 +199,13 @@ public final class FactReader {
 
     private <T extends Cacheable> T shared(Record key, Class<T> type, SharedJoins.Joining<T> making)
             throws InterruptedException {
-        return sharesJoin() && plan.join() != JoinStrategy.Simple.NONE
-                ? session.queries()
-                        .joins()
-                        .get(key, type, making, () -> session.unreadable().isEmpty())
+        return plan.join() != JoinStrategy.Simple.NONE
+                ? session.shared(key, plan.sources(), type, making)
                 : making.join();
     }
 
-    /**
-     * Returns whether other requests for the same range get the same listing and join. That is so
-     * if it has only blocks, which cannot change, or if the session allows it.
-     */
+    /** Returns whether other requests for the same range get the same listing and join. */
     boolean sharesJoin() {
-        return session.sharesJoins() || plan.sources().stream().allMatch(SourceSlice::isBlock);
+        return session.shares(plan.sources());
     }
 }

@@ -97,7 +97,12 @@ final class GeneratedSeries {
         TimeGrid grid = TimeGrid.lookingBack(range.startSeconds(), range.endSeconds(), 10);
         List<DetectedIncident> all = new ArrayList<>();
         for (SeriesSet series : on(grid).byEnvironment()) {
-            all.addAll(DetectedIncident.in(series, Set.of(), ZERO + now, range.endSeconds()));
+            all.addAll(
+                    DetectedIncident.of(
+                            DetectedIncident.anomaliesIn(
+                                    series, Set.of(), series.grid().stepOf(ZERO + now)),
+                            series,
+                            range.endSeconds()));
         }
         SeriesSet history = on(TimeGrid.covering(ZERO + now - 3L * DAY, range.endSeconds(), 60));
         return RatedIncident.of(all, one -> one.isIn(range), _ -> () -> history);

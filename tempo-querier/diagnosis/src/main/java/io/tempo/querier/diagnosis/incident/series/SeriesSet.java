@@ -112,6 +112,16 @@ public final class SeriesSet {
         }
     }
 
+    /**
+     * Returns the same series without this set's caches, for another thread. Any thread may call
+     * this on a set of all environments.
+     *
+     * @param memory as for {@link #of(TimeGrid, Stream, LongConsumer)}
+     */
+    public SeriesSet copy(LongConsumer memory) {
+        return new SeriesSet(grid, terms, streams, memory, null, null);
+    }
+
     public static Stream<Term> termsOf(SeriesList list) {
         return list.terms().stream().flatMap(SeriesSet::termsOf);
     }

@@ -48,6 +48,8 @@ public final class TimeSeries {
         private final double[][] totals = new double[RouteSeries.BUCKETS][];
 
         private char slotCount;
+        private int firstStep = Integer.MAX_VALUE;
+        private int lastStep = -1;
         private long buckets;
 
         Builder(int steps) {
@@ -61,6 +63,8 @@ public final class TimeSeries {
         void add(int step, int bucket, double weight, long requests, long calls, long micros) {
             if (slots[step] == 0) {
                 slots[step] = ++slotCount;
+                firstStep = Math.min(firstStep, step);
+                lastStep = Math.max(lastStep, step);
             }
             int at = FIELDS * slots[step];
             double[] own = totals[bucket];
@@ -87,12 +91,15 @@ public final class TimeSeries {
         sums = new double[(counts.slotCount + 1) * width];
         double[][] columns =
                 Arrays.stream(counts.totals).filter(Objects::nonNull).toArray(double[][]::new);
-        for (int step = 0; step < counts.slots.length; step++) {
-            rows[step + 1] = rows[step];
+        // Most series are those of one rare error, and have data in few steps.
+        char row = 0;
+        for (int step = counts.firstStep; step <= counts.lastStep; step++) {
             if (counts.slots[step] > 0) {
-                addRow(++rows[step + 1] * width, columns, FIELDS * counts.slots[step]);
+                addRow(++row * width, columns, FIELDS * counts.slots[step]);
             }
+            rows[step + 1] = row;
         }
+        Arrays.fill(rows, counts.lastStep + 1, rows.length, row);
     }
 
     /** Fills a row with the previous one plus the totals that each column has at {@code from}. */
