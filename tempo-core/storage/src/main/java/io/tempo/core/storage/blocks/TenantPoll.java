@@ -479,7 +479,10 @@ final class TenantPoll {
         }
         Set<UUID> folders = new HashSet<>();
         for (ObjectInfo object : left) {
-            if (object.modified().isAfter(youngest) || indexKeys.contains(object.key())) {
+            // A redaction needs its objects until it is done, and may still have pins to remove.
+            if (object.modified().isAfter(youngest)
+                    || indexKeys.contains(object.key())
+                    || BlockFiles.name(object.key()).equals(BlockFiles.REDACTION)) {
                 return;
             }
             folders.add(BlockStore.blockOf(object.key()).orElseThrow());

@@ -589,7 +589,14 @@ class BlockListPollerTest {
         deleter.poll();
         deleter.poll();
         assertThat(objects.list("a/")).as("too young").hasSize(1);
+        String redaction = BlockStore.key(A, UUID.randomUUID(), BlockFiles.REDACTION);
+        objects.put(redaction, new byte[1]);
         clock.advance(Duration.ofHours(2));
+        deleter.poll();
+        deleter.poll();
+        assertThat(objects.list("a/")).as("a redaction is open").hasSize(2);
+        objects.delete(redaction);
+        deleter.poll();
         deleter.poll();
         assertThat(objects.list("a/")).isEmpty();
     }

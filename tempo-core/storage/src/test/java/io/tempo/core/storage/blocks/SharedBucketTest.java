@@ -94,7 +94,7 @@ final class SharedBucketTest {
     void anEmptyTenantLosesOnlyTheFilesOfBlocks() throws IOException {
         put("a/data.parquet", "a/b/index", FOLDER + "notes.txt", FOLDER + "c/data.parquet");
         List<String> foreign = keys();
-        put(FOLDER + "redaction.json", FOLDER + "earlier-blocks");
+        put(FOLDER + "traces", FOLDER + "earlier-blocks");
         try (InputStream data = getClass().getResourceAsStream("/golden/vParquet4/data.parquet")) {
             objects.put(FOLDER + "data.parquet", data.readAllBytes());
         }
