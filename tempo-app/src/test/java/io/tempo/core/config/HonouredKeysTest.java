@@ -101,7 +101,7 @@ class HonouredKeysTest {
                 if (!READ_BY_THE_LOADER.contains(prefix + Binder.key(component))) {
                     unusedComponents.add(type.getName() + "#" + component.getName());
                 }
-            } else if (Binder.holdsNamedBlocks(component)) {
+            } else if (component.getDeclaringRecord() == ReceiversConfig.class && component.getName().equals("named")) {
                 continue;
             } else if (component.isAnnotationPresent(Inline.class)) {
                 collectRead(component.getType(), block, prefix);

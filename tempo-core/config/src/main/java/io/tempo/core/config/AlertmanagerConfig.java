@@ -1,7 +1,6 @@
 package io.tempo.core.config;
 
 import io.tempo.core.config.schema.Secret;
-import io.tempo.core.config.schema.Section;
 
 import java.time.Duration;
 import java.util.List;
@@ -30,21 +29,4 @@ public record AlertmanagerConfig(
         @Key("oauth2") Optional<RemoteWriteConfig.OAuth2> oauth2,
         @Inline RemoteWriteConfig.Proxy proxy,
         Optional<RemoteWriteConfig.Tls> tlsConfig)
-        implements HttpClientSettings {
-
-    static AlertmanagerConfig of(Section s) {
-        return new AlertmanagerConfig(
-                s.texts("url").stream().map(Secret::new).toList(),
-                s.text("min_severity"),
-                s.textMap("external_labels"),
-                s.duration("timeout"),
-                s.secretMap("headers"),
-                s.optional("basic_auth").map(RemoteWriteConfig.BasicAuth::of),
-                s.secret("bearer_token"),
-                s.text("bearer_token_file"),
-                s.optional("authorization").map(RemoteWriteConfig.Authorization::of),
-                s.optional("oauth2").map(RemoteWriteConfig.OAuth2::of),
-                RemoteWriteConfig.Proxy.of(s),
-                s.optional("tls_config").map(RemoteWriteConfig.Tls::of));
-    }
-}
+        implements HttpClientSettings {}

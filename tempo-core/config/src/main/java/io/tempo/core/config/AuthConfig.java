@@ -39,40 +39,17 @@ public record AuthConfig(
             String caFile,
             String tenantsClaim,
             String rolesClaim,
-            List<ClaimMapping> mappings) {
-
-        static Oidc of(Section s) {
-            return new Oidc(
-                    s.text("issuer"),
-                    s.text("audience"),
-                    s.text("jwks_url"),
-                    s.text("ca_file"),
-                    s.text("tenants_claim"),
-                    s.text("roles_claim"),
-                    s.list("mappings", ClaimMapping::of));
-        }
-    }
+            List<ClaimMapping> mappings) {}
 
     /**
      * An item of {@code auth.oidc.mappings}: what a token gets whose claim has one of the values.
      */
     public record ClaimMapping(
-            String claim, List<String> values, List<String> tenants, List<String> roles) {
-
-        static ClaimMapping of(Section s) {
-            return new ClaimMapping(
-                    s.text("claim"), s.texts("values"), s.texts("tenants"), s.texts("roles"));
-        }
-    }
+            String claim, List<String> values, List<String> tenants, List<String> roles) {}
 
     /** Reads the block. */
     public static AuthConfig of(Section s) {
-        return new AuthConfig(
-                s.text("tokens_file"),
-                s.optional("oidc").map(Oidc::of),
-                s.secret("internal_token"),
-                s.text("internal_token_file"),
-                s.bool("protect_metrics"));
+        return Binder.bind(AuthConfig.class, s);
     }
 
     /** Whether clients need a token. */

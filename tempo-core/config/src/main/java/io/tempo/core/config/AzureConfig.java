@@ -1,7 +1,6 @@
 package io.tempo.core.config;
 
 import io.tempo.core.config.schema.Secret;
-import io.tempo.core.config.schema.Section;
 
 import java.time.Duration;
 
@@ -27,21 +26,4 @@ public record AzureConfig(
         int maxBuffers,
         long bufferSize,
         Duration hedgeRequestsAt,
-        int hedgeRequestsUpTo) {
-
-    static AzureConfig of(Section s) {
-        return new AzureConfig(
-                s.text("storage_account_name"),
-                s.secret("storage_account_key"),
-                s.bool("use_managed_identity"),
-                s.bool("use_federated_token"),
-                s.text("user_assigned_id"),
-                s.text("container_name"),
-                s.text("prefix"),
-                s.text("endpoint_suffix"),
-                s.integer("max_buffers"),
-                s.number("buffer_size"),
-                s.duration("hedge_requests_at"),
-                s.integer("hedge_requests_up_to"));
-    }
-}
+        int hedgeRequestsUpTo) {}

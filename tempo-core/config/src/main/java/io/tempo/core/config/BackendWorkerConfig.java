@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.time.Duration;
 
 /**
@@ -14,12 +12,4 @@ public record BackendWorkerConfig(
         BackoffConfig backoff,
         RetentionConfig compaction,
         Duration finishOnShutdownTimeout) {
-
-    static BackendWorkerConfig of(Section s) {
-        return new BackendWorkerConfig(
-                s.text("backend_scheduler_addr"),
-                BackoffConfig.of(s.section("backoff")),
-                RetentionConfig.of(s.section("compaction")),
-                s.duration("finish_on_shutdown_timeout"));
-    }
 }

@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.time.Duration;
 
 /**
@@ -11,11 +9,6 @@ import java.time.Duration;
  * @param maxPeriod the longest to wait
  */
 public record BackoffConfig(Duration minPeriod, Duration maxPeriod) {
-
-    static BackoffConfig of(Section s) {
-        return new BackoffConfig(
-                s.duration("min_period"), s.duration("max_period"));
-    }
 
     /**
      * How long to wait after a failure; never less than a millisecond.

@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -21,16 +19,6 @@ public record BlockBuilderConfig(
         long maxConsumingBytes,
         Wal wal) {
 
-    static BlockBuilderConfig of(Section s) {
-        return new BlockBuilderConfig(
-                s.text("instance_id"),
-                s.integersMap("assigned_partitions"),
-                s.integer("partitions_per_instance"),
-                s.duration("consume_cycle_duration"),
-                s.number("max_consuming_bytes"),
-                Wal.of(s.section("wal")));
-    }
-
     /**
      * Block {@code block_builder.wal}.
      *
@@ -39,8 +27,5 @@ public record BlockBuilderConfig(
      */
     public record Wal(Duration ingestionTimeRangeSlack) {
 
-        static Wal of(Section s) {
-            return new Wal(s.duration("ingestion_time_range_slack"));
-        }
     }
 }

@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.util.List;
 
 /**
@@ -19,13 +17,4 @@ public record BlockConfig(
         String version,
         int parquetRowGroupSizeBytes,
         List<DedicatedColumnConfig> parquetDedicatedColumns) {
-
-    static BlockConfig of(Section s) {
-        return new BlockConfig(
-                s.decimal("bloom_filter_false_positive"),
-                s.integer("bloom_filter_shard_size_bytes"),
-                s.text("version"),
-                s.integer("parquet_row_group_size_bytes"),
-                s.list("parquet_dedicated_columns", DedicatedColumnConfig::of));
-    }
 }

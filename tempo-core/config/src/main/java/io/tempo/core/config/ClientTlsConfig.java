@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.util.List;
 
 /**
@@ -19,15 +17,4 @@ public record ClientTlsConfig(
         boolean tlsInsecureSkipVerify,
         List<String> tlsCipherSuites,
         String tlsMinVersion) {
-
-    static ClientTlsConfig of(Section s) {
-        return new ClientTlsConfig(
-                s.text("tls_cert_path"),
-                s.text("tls_key_path"),
-                s.text("tls_ca_path"),
-                s.text("tls_server_name"),
-                s.bool("tls_insecure_skip_verify"),
-                s.texts("tls_cipher_suites"),
-                s.text("tls_min_version"));
-    }
 }

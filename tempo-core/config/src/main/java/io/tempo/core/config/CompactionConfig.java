@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.time.Duration;
 
 /**
@@ -13,11 +11,4 @@ import java.time.Duration;
  */
 public record CompactionConfig(
         Duration compactionWindow, int maxCompactionObjects, long maxBlockBytes) {
-
-    static CompactionConfig of(Section s) {
-        return new CompactionConfig(
-                s.duration("compaction_window"),
-                s.integer("max_compaction_objects"),
-                s.number("max_block_bytes"));
-    }
 }

@@ -46,32 +46,11 @@ public record Config(
         BackendSchedulerClientConfig backendSchedulerClient,
         BackendWorkerConfig backendWorker) {
 
+    public Config {
+        httpApiPrefix = httpApiPrefix.replaceFirst("/+$", "");
+    }
+
     public static Config of(Section s) {
-        return new Config(
-                s.constant(Target.class, "target"),
-                s.bool("multitenancy_enabled"),
-                s.duration("shutdown_delay"),
-                s.bool("stream_over_http_enabled"),
-                s.text("http_api_prefix").replaceFirst("/+$", ""),
-                s.optionalBool("redaction_enabled"),
-                s.optional("auth").map(AuthConfig::of),
-                ServerConfig.of(s.section("server")),
-                InternalServerConfig.of(s.section("internal_server")),
-                DistributorConfig.of(s.section("distributor")),
-                IngestConfig.of(s.section("ingest")),
-                LiveStoreConfig.of(s.section("live_store")),
-                LiveStoreClientConfig.of(s.section("live_store_client")),
-                BlockBuilderConfig.of(s.section("block_builder")),
-                QuerierConfig.of(s.section("querier")),
-                QueryFrontendConfig.of(s.section("query_frontend")),
-                s.optional("alertmanager").map(AlertmanagerConfig::of),
-                UiConfig.of(s.section("ui")),
-                PeersConfig.of(s.section("peers")),
-                MetricsGeneratorConfig.of(s.section("metrics_generator")),
-                StorageConfig.of(s.section("storage")),
-                OverridesConfig.of(s.section("overrides")),
-                BackendSchedulerConfig.of(s.section("backend_scheduler")),
-                BackendSchedulerClientConfig.of(s.section("backend_scheduler_client")),
-                BackendWorkerConfig.of(s.section("backend_worker")));
+        return Binder.bind(Config.class, s);
     }
 }

@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.util.List;
 
 /**
@@ -17,13 +15,4 @@ public record CorsConfig(
         List<String> allowedOrigins,
         List<String> allowedHeaders,
         List<String> exposedHeaders,
-        int maxAge) {
-
-    static CorsConfig of(Section s) {
-        return new CorsConfig(
-                s.texts("allowed_origins"),
-                s.texts("allowed_headers"),
-                s.texts("exposed_headers"),
-                s.integer("max_age"));
-    }
-}
+        int maxAge) {}

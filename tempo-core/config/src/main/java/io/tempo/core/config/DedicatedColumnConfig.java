@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.util.List;
 
 /**
@@ -13,9 +11,4 @@ import java.util.List;
  * @param options {@code array}, {@code blob}, or none
  */
 public record DedicatedColumnConfig(String scope, String name, String type, List<String> options) {
-
-    static DedicatedColumnConfig of(Section s) {
-        return new DedicatedColumnConfig(
-                s.text("scope"), s.text("name"), s.text("type"), s.texts("options"));
-    }
 }

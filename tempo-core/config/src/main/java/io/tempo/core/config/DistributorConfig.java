@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.time.Duration;
 import java.util.List;
 
@@ -23,19 +21,6 @@ public record DistributorConfig(
         int maxAttributeBytes,
         boolean exceptionsFromLogs) {
 
-    static DistributorConfig of(Section s) {
-        return new DistributorConfig(
-                ReceiversConfig.of(s.section("receivers")),
-                s.list("forwarders", ForwarderConfig::of),
-                LogSpans.of(s.section("log_received_spans")),
-                LogSpans.of(s.section("log_discarded_spans")),
-                MetricReceivedSpans.of(s.section("metric_received_spans")),
-                new Usage(CostAttribution.of(s.section("usage").section("cost_attribution"))),
-                s.duration("retry_after_on_resource_exhausted"),
-                s.integer("max_attribute_bytes"),
-                s.bool("exceptions_from_logs"));
-    }
-
     /** Block {@code usage}. */
     public record Usage(CostAttribution costAttribution) {}
 
@@ -47,29 +32,16 @@ public record DistributorConfig(
      */
     public record CostAttribution(boolean enabled, int maxCardinality, Duration staleDuration) {
 
-        static CostAttribution of(Section s) {
-            return new CostAttribution(
-                    s.bool("enabled"), s.integer("max_cardinality"), s.duration("stale_duration"));
-        }
     }
 
     /** Which spans are logged one by one. */
     public record LogSpans(
             boolean enabled, boolean includeAllAttributes, boolean filterByStatusError) {
 
-        static LogSpans of(Section s) {
-            return new LogSpans(
-                    s.bool("enabled"),
-                    s.bool("include_all_attributes"),
-                    s.bool("filter_by_status_error"));
-        }
     }
 
     /** Whether {@code tempo_distributor_debug_spans_received_total} counts spans. */
     public record MetricReceivedSpans(boolean enabled, boolean rootOnly) {
 
-        static MetricReceivedSpans of(Section s) {
-            return new MetricReceivedSpans(s.bool("enabled"), s.bool("root_only"));
-        }
     }
 }

@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.util.List;
 import java.util.Optional;
 
@@ -11,13 +9,6 @@ import java.util.Optional;
 public record FilterPolicyConfig(
         Optional<Match> include, Optional<Match> includeAny, Optional<Match> exclude) {
 
-    static FilterPolicyConfig of(Section s) {
-        return new FilterPolicyConfig(
-                s.optional("include").map(Match::of),
-                s.optional("include_any").map(Match::of),
-                s.optional("exclude").map(Match::of));
-    }
-
     /**
      * Conditions on attributes.
      *
@@ -25,9 +16,6 @@ public record FilterPolicyConfig(
      */
     public record Match(String matchType, List<AttributeMatch> attributes) {
 
-        static Match of(Section s) {
-            return new Match(s.text("match_type"), s.list("attributes", AttributeMatch::of));
-        }
     }
 
     /**
@@ -37,8 +25,5 @@ public record FilterPolicyConfig(
      */
     public record AttributeMatch(String key, Object value) {
 
-        static AttributeMatch of(Section s) {
-            return new AttributeMatch(s.text("key"), s.get("value"));
-        }
     }
 }

@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.util.List;
 
 /**
@@ -11,19 +9,6 @@ import java.util.List;
  * @param backend {@code otlpgrpc}; "" if it is not set
  */
 public record ForwarderConfig(String name, String backend, Otlpgrpc otlpgrpc, Filter filter) {
-
-    static ForwarderConfig of(Section s) {
-        Section grpc = s.section("otlpgrpc");
-        Section tls = grpc.section("tls");
-        Section traces = s.section("filter").section("traces");
-        return new ForwarderConfig(
-                s.text("name"),
-                s.text("backend"),
-                new Otlpgrpc(
-                        grpc.texts("endpoints"),
-                        new Tls(tls.bool("insecure"), tls.text("cert_file"))),
-                new Filter(new Conditions(traces.texts("span"), traces.texts("spanevent"))));
-    }
 
     /**
      * The destinations.

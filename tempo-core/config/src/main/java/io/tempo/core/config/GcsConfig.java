@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.time.Duration;
 import java.util.Map;
 
@@ -25,20 +23,4 @@ public record GcsConfig(
         String objectCacheControl,
         Map<String, String> objectMetadata,
         int listBlocksConcurrency,
-        int maxRetries) {
-
-    static GcsConfig of(Section s) {
-        return new GcsConfig(
-                s.text("bucket_name"),
-                s.text("prefix"),
-                s.number("chunk_buffer_size"),
-                s.text("endpoint"),
-                s.duration("hedge_requests_at"),
-                s.integer("hedge_requests_up_to"),
-                s.bool("insecure"),
-                s.text("object_cache_control"),
-                s.textMap("object_metadata"),
-                s.integer("list_blocks_concurrency"),
-                s.integer("max_retries"));
-    }
-}
+        int maxRetries) {}

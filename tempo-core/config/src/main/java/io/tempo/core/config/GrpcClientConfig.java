@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.time.Duration;
 
 /**
@@ -20,15 +18,4 @@ public record GrpcClientConfig(
         boolean tlsEnabled,
         @Inline ClientTlsConfig tls,
         Duration connectTimeout) {
-
-    static GrpcClientConfig of(Section s) {
-        return new GrpcClientConfig(
-                s.integer("max_recv_msg_size"),
-                s.integer("max_send_msg_size"),
-                s.text("grpc_compression"),
-                BackoffConfig.of(s.section("backoff_config")),
-                s.bool("tls_enabled"),
-                ClientTlsConfig.of(s),
-                s.duration("connect_timeout"));
-    }
 }

@@ -1,7 +1,6 @@
 package io.tempo.core.config;
 
 import io.tempo.core.config.schema.Secret;
-import io.tempo.core.config.schema.Section;
 
 import java.time.Duration;
 import java.util.List;
@@ -9,10 +8,6 @@ import java.util.Map;
 
 /** Block {@code ingest}: the span log between distributors and the rest. */
 public record IngestConfig(Kafka kafka) {
-
-    static IngestConfig of(Section s) {
-        return new IngestConfig(Kafka.of(s.section("kafka")));
-    }
 
     /**
      * Block {@code ingest.kafka}.
@@ -49,30 +44,6 @@ public record IngestConfig(Kafka kafka) {
             String producerCompression,
             Duration consumerGroupLagMetricUpdateInterval) {
 
-        static Kafka of(Section s) {
-            return new Kafka(
-                    s.texts("address"),
-                    s.text("topic"),
-                    s.text("client_id"),
-                    s.text("client_rack"),
-                    s.duration("dial_timeout"),
-                    s.duration("write_timeout"),
-                    s.text("sasl_mechanism"),
-                    s.text("sasl_username"),
-                    s.secret("sasl_password"),
-                    OAuthBearer.of(s),
-                    MskIam.of(s),
-                    s.bool("tls_enabled"),
-                    ClientTlsConfig.of(s),
-                    s.text("consumer_group"),
-                    s.bool("auto_create_topic_enabled"),
-                    s.integer("auto_create_topic_default_partitions"),
-                    s.integer("write_partitions"),
-                    s.integer("producer_max_record_size_bytes"),
-                    s.number("producer_max_buffered_bytes"),
-                    s.text("producer_compression"),
-                    s.duration("consumer_group_lag_metric_update_interval"));
-        }
     }
 
     /** The token for {@code OAUTHBEARER}, or where it is read. */
@@ -83,14 +54,6 @@ public record IngestConfig(Kafka kafka) {
             String saslOauthbearerHttpSocketPath,
             Duration saslOauthbearerHttpSocketTimeout) {
 
-        static OAuthBearer of(Section s) {
-            return new OAuthBearer(
-                    s.secret("sasl_oauthbearer_token"),
-                    s.textMap("sasl_oauthbearer_extensions"),
-                    s.text("sasl_oauthbearer_file_path"),
-                    s.text("sasl_oauthbearer_http_socket_path"),
-                    s.duration("sasl_oauthbearer_http_socket_timeout"));
-        }
     }
 
     /** The keys for {@code AWS_MSK_IAM}, or where they are read. */
@@ -102,14 +65,5 @@ public record IngestConfig(Kafka kafka) {
             String saslMskIamHttpSocketPath,
             Duration saslMskIamHttpSocketTimeout) {
 
-        static MskIam of(Section s) {
-            return new MskIam(
-                    s.secret("sasl_msk_iam_access_key"),
-                    s.secret("sasl_msk_iam_secret_key"),
-                    s.secret("sasl_msk_iam_session_token"),
-                    s.text("sasl_msk_iam_file_path"),
-                    s.text("sasl_msk_iam_http_socket_path"),
-                    s.duration("sasl_msk_iam_http_socket_timeout"));
-        }
     }
 }

@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.util.List;
 
 /**
@@ -17,14 +15,4 @@ public record InternalServerConfig(
         List<String> tlsCipherSuites,
         String tlsMinVersion,
         ListenerTlsConfig httpTlsConfig) {
-
-    static InternalServerConfig of(Section s) {
-        return new InternalServerConfig(
-                s.bool("enable"),
-                s.text("http_listen_address"),
-                s.integer("http_listen_port"),
-                s.texts("tls_cipher_suites"),
-                s.text("tls_min_version"),
-                ListenerTlsConfig.of(s.section("http_tls_config")));
-    }
 }

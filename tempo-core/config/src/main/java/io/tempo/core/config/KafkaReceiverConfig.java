@@ -1,7 +1,6 @@
 package io.tempo.core.config;
 
 import io.tempo.core.config.schema.Secret;
-import io.tempo.core.config.schema.Section;
 
 import java.time.Duration;
 import java.util.List;
@@ -33,30 +32,6 @@ public record KafkaReceiverConfig(
         Optional<Tls> tls,
         Auth auth) {
 
-    static KafkaReceiverConfig of(Section s) {
-        Section traces = s.section("traces");
-        return new KafkaReceiverConfig(
-                s.texts("brokers"),
-                s.text("tenant"),
-                s.optionalBool("tenant_from_header"),
-                s.text("topic"),
-                s.text("encoding"),
-                new Traces(
-                        traces.texts("topics"),
-                        traces.texts("exclude_topics"),
-                        traces.text("topic"),
-                        traces.text("encoding")),
-                s.text("group_id"),
-                s.text("client_id"),
-                s.text("rack_id"),
-                s.text("initial_offset"),
-                s.bool("use_leader_epoch"),
-                s.duration("session_timeout"),
-                s.duration("heartbeat_interval"),
-                s.optional("tls").map(Tls::of),
-                Auth.of(s.section("auth")));
-    }
-
     /** The topics to consume. */
     public List<String> effectiveTopics() {
         return traces().topics().isEmpty()
@@ -74,23 +49,10 @@ public record KafkaReceiverConfig(
             List<String> topics, List<String> excludeTopics, String topic, String encoding) {}
 
     /** Block {@code auth}. */
-    public record Auth(Optional<Sasl> sasl, Optional<Sasl> plainText, Optional<Tls> tls) {
-
-        static Auth of(Section s) {
-            return new Auth(
-                    s.optional("sasl").map(Sasl::of),
-                    s.optional("plain_text").map(Sasl::of),
-                    s.optional("tls").map(Tls::of));
-        }
-    }
+    public record Auth(Optional<Sasl> sasl, Optional<Sasl> plainText, Optional<Tls> tls) {}
 
     /** A login. */
-    public record Sasl(String mechanism, String username, Secret password) {
-
-        static Sasl of(Section s) {
-            return new Sasl(s.text("mechanism"), s.text("username"), s.secret("password"));
-        }
-    }
+    public record Sasl(String mechanism, String username, Secret password) {}
 
     /**
      * TLS towards the brokers; files are PEM.
@@ -105,17 +67,5 @@ public record KafkaReceiverConfig(
             String certFile,
             String keyFile,
             String serverNameOverride,
-            String minVersion) {
-
-        static Tls of(Section s) {
-            return new Tls(
-                    s.bool("insecure"),
-                    s.bool("insecure_skip_verify"),
-                    s.text("ca_file"),
-                    s.text("cert_file"),
-                    s.text("key_file"),
-                    s.text("server_name_override"),
-                    s.text("min_version"));
-        }
-    }
+            String minVersion) {}
 }

@@ -24,16 +24,7 @@ public record Limits(
         Pins pins) {
 
     public static Limits of(Section s) {
-        return new Limits(
-                Ingestion.of(s.section("ingestion")),
-                Read.of(s.section("read")),
-                Compaction.of(s.section("compaction")),
-                MetricsGenerator.of(s.section("metrics_generator")),
-                s.texts("forwarders"),
-                Global.of(s.section("global")),
-                Storage.of(s.section("storage")),
-                CostAttribution.of(s.section("cost_attribution")),
-                Pins.of(s.section("pins")));
+        return Binder.bind(Limits.class, s);
     }
 
     /**
@@ -57,17 +48,6 @@ public record Limits(
             int maxAttributeBytes,
             boolean retryInfoEnabled) {
 
-        public static Ingestion of(Section s) {
-            return new Ingestion(
-                    s.constant(RateStrategy.class, "rate_strategy"),
-                    s.number("rate_limit_bytes"),
-                    s.number("burst_size_bytes"),
-                    s.integer("max_traces_per_user"),
-                    s.integer("max_global_traces_per_user"),
-                    s.integer("tenant_shard_size"),
-                    s.integer("max_attribute_bytes"),
-                    s.bool("retry_info_enabled"));
-        }
     }
 
     /**
@@ -84,14 +64,6 @@ public record Limits(
             Duration maxMetricsDuration,
             boolean leftPadTraceIds) {
 
-        public static Read of(Section s) {
-            return new Read(
-                    s.integer("max_bytes_per_tag_values_query"),
-                    s.integer("max_condition_groups_per_tag_query"),
-                    s.duration("max_search_duration"),
-                    s.duration("max_metrics_duration"),
-                    s.bool("left_pad_trace_ids"));
-        }
     }
 
     /**
@@ -111,14 +83,6 @@ public record Limits(
             long maxBytes,
             List<TraceRetention> traceRetention) {
 
-        public static Compaction of(Section s) {
-            return new Compaction(
-                    s.duration("block_retention"),
-                    s.duration("compaction_window"),
-                    s.bool("compaction_disabled"),
-                    s.number("max_bytes"),
-                    s.list("trace_retention", TraceRetention::of));
-        }
     }
 
     /**
@@ -129,9 +93,6 @@ public record Limits(
      */
     public record TraceRetention(String query, Duration retention) {
 
-        public static TraceRetention of(Section s) {
-            return new TraceRetention(s.text("query"), s.duration("retention"));
-        }
     }
 
     /**
@@ -163,25 +124,6 @@ public record Limits(
             String spanNameSanitization,
             Processor processor) {
 
-        public static MetricsGenerator of(Section s) {
-            return new MetricsGenerator(
-                    s.texts("processors"),
-                    s.integer("max_active_series"),
-                    s.integer("max_active_entities"),
-                    s.integer("max_cardinality_per_label"),
-                    s.duration("collection_interval"),
-                    s.bool("disable_collection"),
-                    s.text("generate_native_histograms"),
-                    s.decimal("native_histogram_bucket_factor"),
-                    s.integer("native_histogram_max_bucket_number"),
-                    s.duration("native_histogram_min_reset_duration"),
-                    s.text("trace_id_label_name"),
-                    s.secretMap("remote_write_headers"),
-                    s.duration("ingestion_time_range_slack"),
-                    s.text("span_name_sanitization"),
-                    Processor.of(s.section("processor")));
-        }
-
         /** The name that exemplars have for the trace's id. */
         public String traceIdLabel() {
             return traceIdLabelName().isEmpty() ? "traceID" : traceIdLabelName();
@@ -192,12 +134,6 @@ public record Limits(
     public record Processor(
             ServiceGraphs serviceGraphs, SpanMetrics spanMetrics, HostInfo hostInfo) {
 
-        public static Processor of(Section s) {
-            return new Processor(
-                    ServiceGraphs.of(s.section("service_graphs")),
-                    SpanMetrics.of(s.section("span_metrics")),
-                    HostInfo.of(s.section("host_info")));
-        }
     }
 
     /** Replaces {@link MetricsGeneratorConfig.ServiceGraphs}. */
@@ -212,18 +148,6 @@ public record Limits(
             Optional<String> spanMultiplierKey,
             Optional<Boolean> enableTracestateSpanMultiplier) {
 
-        public static ServiceGraphs of(Section s) {
-            return new ServiceGraphs(
-                    s.decimals("histogram_buckets"),
-                    s.texts("dimensions"),
-                    s.texts("peer_attributes"),
-                    s.list("filter_policies", FilterPolicyConfig::of),
-                    s.optionalBool("enable_client_server_prefix"),
-                    s.optionalBool("enable_messaging_system_latency_histogram"),
-                    s.optionalBool("enable_virtual_node_label"),
-                    s.optionalText("span_multiplier_key"),
-                    s.optionalBool("enable_tracestate_span_multiplier"));
-        }
     }
 
     /** Replaces {@link MetricsGeneratorConfig.SpanMetrics}. */
@@ -239,27 +163,11 @@ public record Limits(
             Optional<String> spanMultiplierKey,
             Optional<Boolean> enableTracestateSpanMultiplier) {
 
-        public static SpanMetrics of(Section s) {
-            return new SpanMetrics(
-                    s.decimals("histogram_buckets"),
-                    s.texts("dimensions"),
-                    s.boolMap("intrinsic_dimensions"),
-                    s.list("filter_policies", FilterPolicyConfig::of),
-                    s.list("dimension_mappings", DimensionMappingConfig::of),
-                    s.optionalBool("enable_target_info"),
-                    s.texts("target_info_excluded_dimensions"),
-                    s.optionalBool("enable_instance_label"),
-                    s.optionalText("span_multiplier_key"),
-                    s.optionalBool("enable_tracestate_span_multiplier"));
-        }
     }
 
     /** Replaces {@link MetricsGeneratorConfig.HostInfo}. */
     public record HostInfo(List<String> hostIdentifiers, String metricName) {
 
-        public static HostInfo of(Section s) {
-            return new HostInfo(s.texts("host_identifiers"), s.text("metric_name"));
-        }
     }
 
     /**
@@ -269,9 +177,6 @@ public record Limits(
      */
     public record Global(int maxBytesPerTrace) {
 
-        public static Global of(Section s) {
-            return new Global(s.integer("max_bytes_per_trace"));
-        }
     }
 
     /**
@@ -281,9 +186,6 @@ public record Limits(
      */
     public record Storage(List<DedicatedColumnConfig> parquetDedicatedColumns) {
 
-        public static Storage of(Section s) {
-            return new Storage(s.list("parquet_dedicated_columns", DedicatedColumnConfig::of));
-        }
     }
 
     /**
@@ -294,9 +196,6 @@ public record Limits(
      */
     public record CostAttribution(int maxCardinality, Map<String, String> dimensions) {
 
-        public static CostAttribution of(Section s) {
-            return new CostAttribution(s.integer("max_cardinality"), s.textMap("dimensions"));
-        }
     }
 
     /**
@@ -306,9 +205,5 @@ public record Limits(
      */
     public record Pins(int maxPins, long maxBytes, boolean allowReadRole) {
 
-        public static Pins of(Section s) {
-            return new Pins(
-                    s.integer("max_pins"), s.number("max_bytes"), s.bool("allow_read_role"));
-        }
     }
 }

@@ -1,7 +1,6 @@
 package io.tempo.core.config;
 
 import io.tempo.core.config.schema.Secret;
-import io.tempo.core.config.schema.Section;
 
 /**
  * TLS of a listener: {@code server.http_tls_config}, {@code server.grpc_tls_config}. Certificates
@@ -17,17 +16,6 @@ public record ListenerTlsConfig(
         String keyFile,
         String clientCaFile,
         String clientAuthType) {
-
-    static ListenerTlsConfig of(Section s) {
-        return new ListenerTlsConfig(
-                s.text("cert"),
-                s.secret("key"),
-                s.text("client_ca"),
-                s.text("cert_file"),
-                s.text("key_file"),
-                s.text("client_ca_file"),
-                s.text("client_auth_type"));
-    }
 
     /** Whether a certificate is set, which is what turns TLS on. */
     public boolean enabled() {

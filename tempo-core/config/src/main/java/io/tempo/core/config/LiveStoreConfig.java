@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -53,28 +51,6 @@ public record LiveStoreConfig(
         return Math.clamp(completeBlockConcurrency.orElse(2L), 1, Integer.MAX_VALUE);
     }
 
-    static LiveStoreConfig of(Section s) {
-        return new LiveStoreConfig(
-                Ring.of(s.section("ring")),
-                s.duration("commit_interval"),
-                Wal.of(s.section("wal")),
-                s.duration("complete_block_timeout"),
-                Optional.ofNullable((Long) s.get("complete_block_concurrency")),
-                s.duration("block_reclaim_grace"),
-                s.path("shutdown_marker_dir"),
-                s.duration("flush_check_period"),
-                s.duration("max_trace_live"),
-                s.duration("max_trace_idle"),
-                s.number("max_live_traces_bytes"),
-                s.duration("max_block_duration"),
-                s.number("max_block_bytes"),
-                s.duration("readiness_target_lag"),
-                s.duration("readiness_max_wait"),
-                s.bool("fail_on_high_lag"),
-                s.bool("remove_owner_on_shutdown"),
-                s.duration("session_timeout"));
-    }
-
     /**
      * Who a live-store is.
      *
@@ -94,15 +70,6 @@ public record LiveStoreConfig(
             boolean enableInet6,
             String instanceZone) {
 
-        static Ring of(Section s) {
-            return new Ring(
-                    s.text("instance_id"),
-                    s.texts("instance_interface_names"),
-                    s.integer("instance_port"),
-                    s.text("instance_addr"),
-                    s.bool("enable_inet6"),
-                    s.text("instance_zone"));
-        }
     }
 
     /**
@@ -116,11 +83,5 @@ public record LiveStoreConfig(
      */
     public record Wal(Path path, Duration ingestionTimeRangeSlack, Duration fsyncInterval) {
 
-        static Wal of(Section s) {
-            return new Wal(
-                    s.path("path"),
-                    s.duration("ingestion_time_range_slack"),
-                    s.duration("fsync_interval"));
-        }
     }
 }

@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.time.Duration;
 
 /**
@@ -17,13 +15,4 @@ public record OverridesConfig(
         Duration perTenantOverridePeriod,
         UserOverridesConfig userConfigurableOverrides,
         boolean enableLegacyOverrides) {
-
-    static OverridesConfig of(Section s) {
-        return new OverridesConfig(
-                Limits.of(s.section("defaults")),
-                s.text("per_tenant_override_config"),
-                s.duration("per_tenant_override_period"),
-                UserOverridesConfig.of(s.section("user_configurable_overrides")),
-                s.bool("enable_legacy_overrides"));
-    }
 }

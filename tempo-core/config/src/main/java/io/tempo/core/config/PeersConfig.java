@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.time.Duration;
 
 /**
@@ -25,14 +23,5 @@ public record PeersConfig(
         LOCAL,
         /** The object store. */
         BUCKET
-    }
-
-    static PeersConfig of(Section s) {
-        return new PeersConfig(
-                s.bool("enabled"),
-                s.constant(Log.class, "log"),
-                s.duration("log_interval"),
-                s.text("advertise_address"),
-                s.duration("heartbeat_timeout"));
     }
 }

@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.time.Duration;
 
 /**
@@ -16,15 +14,6 @@ public record QuerierConfig(
         int maxConcurrentQueries,
         FrontendWorker frontendWorker) {
 
-    static QuerierConfig of(Section s) {
-        return new QuerierConfig(
-                Query.of(s.section("search")),
-                Query.of(s.section("trace_by_id")),
-                PartitionRing.of(s.section("partition_ring")),
-                s.integer("max_concurrent_queries"),
-                FrontendWorker.of(s.section("frontend_worker")));
-    }
-
     /**
      * A kind of job.
      *
@@ -32,9 +21,6 @@ public record QuerierConfig(
      */
     public record Query(Duration queryTimeout) {
 
-        static Query of(Section s) {
-            return new Query(s.duration("query_timeout"));
-        }
     }
 
     /**
@@ -47,12 +33,6 @@ public record QuerierConfig(
     public record PartitionRing(
             boolean minimizeRequests, Duration hedgingDelay, String preferredZone) {
 
-        static PartitionRing of(Section s) {
-            return new PartitionRing(
-                    s.bool("minimize_requests"),
-                    s.duration("hedging_delay"),
-                    s.text("preferred_zone"));
-        }
     }
 
     /**
@@ -71,14 +51,5 @@ public record QuerierConfig(
             String id,
             GrpcClientConfig grpcClientConfig) {
 
-        static FrontendWorker of(Section s) {
-            return new FrontendWorker(
-                    s.text("frontend_address"),
-                    s.duration("dns_lookup_duration"),
-                    s.integer("parallelism"),
-                    s.bool("match_max_concurrent"),
-                    s.text("id"),
-                    GrpcClientConfig.of(s.section("grpc_client_config")));
-        }
     }
 }

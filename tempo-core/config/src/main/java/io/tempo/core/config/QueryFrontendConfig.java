@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -32,23 +30,6 @@ public record QueryFrontendConfig(
         Duration queryEndCutoff,
         Optional<CorsConfig> cors) {
 
-    static QueryFrontendConfig of(Section s) {
-        return new QueryFrontendConfig(
-                s.integer("max_outstanding_per_tenant"),
-                s.integer("max_retries"),
-                Search.of(s.section("search")),
-                TraceById.of(s.section("trace_by_id")),
-                Metrics.of(s.section("metrics")),
-                s.bool("multi_tenant_queries_enabled"),
-                s.duration("api_timeout"),
-                s.texts("url_deny_list"),
-                McpServer.of(s.section("mcp_server")),
-                s.integer("max_grpc_streaming_packet_size"),
-                s.integer("max_query_expression_size_bytes"),
-                s.duration("query_end_cutoff"),
-                s.optional("cors").map(CorsConfig::of));
-    }
-
     /**
      * Search and tags.
      *
@@ -73,21 +54,6 @@ public record QueryFrontendConfig(
             double throughputBytesSlo,
             Slo metadataSlo) {
 
-        static Search of(Section s) {
-            return new Search(
-                    s.integer("concurrent_jobs"),
-                    s.number("target_bytes_per_job"),
-                    s.integer("default_result_limit"),
-                    s.integer("max_result_limit"),
-                    s.duration("max_duration"),
-                    s.duration("query_backend_after"),
-                    s.integer("default_spans_per_span_set"),
-                    s.integer("max_spans_per_span_set"),
-                    s.duration("timeout"),
-                    s.duration("duration_slo"),
-                    s.decimal("throughput_bytes_slo"),
-                    Slo.of(s.section("metadata_slo")));
-        }
     }
 
     /**
@@ -97,9 +63,6 @@ public record QueryFrontendConfig(
      */
     public record Slo(Duration durationSlo, double throughputBytesSlo) {
 
-        static Slo of(Section s) {
-            return new Slo(s.duration("duration_slo"), s.decimal("throughput_bytes_slo"));
-        }
     }
 
     /**
@@ -114,13 +77,6 @@ public record QueryFrontendConfig(
             Duration durationSlo,
             double throughputBytesSlo) {
 
-        static TraceById of(Section s) {
-            return new TraceById(
-                    s.integer("concurrent_shards"),
-                    s.integer("blocks_per_shard"),
-                    s.duration("duration_slo"),
-                    s.decimal("throughput_bytes_slo"));
-        }
     }
 
     /**
@@ -141,24 +97,10 @@ public record QueryFrontendConfig(
             Duration durationSlo,
             double throughputBytesSlo) {
 
-        static Metrics of(Section s) {
-            return new Metrics(
-                    s.integer("concurrent_jobs"),
-                    s.number("target_bytes_per_job"),
-                    s.duration("max_duration"),
-                    s.integer("max_exemplars"),
-                    s.integer("max_response_series"),
-                    s.integer("max_intervals"),
-                    s.duration("duration_slo"),
-                    s.decimal("throughput_bytes_slo"));
-        }
     }
 
     /** The endpoint for language models. */
     public record McpServer(boolean enabled) {
 
-        static McpServer of(Section s) {
-            return new McpServer(s.bool("enabled"));
-        }
     }
 }

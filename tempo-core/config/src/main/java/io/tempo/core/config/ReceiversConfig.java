@@ -37,10 +37,10 @@ public record ReceiversConfig(
     private static ReceiversConfig of(
             Section s, String suffix, Map<String, ReceiversConfig> named) {
         return new ReceiversConfig(
-                s.optional("otlp" + suffix).map(Otlp::of),
-                s.optional("jaeger" + suffix).map(Jaeger::of),
-                s.optional("zipkin" + suffix).map(Zipkin::of),
-                s.optional("kafka" + suffix).map(KafkaReceiverConfig::of),
+                s.optional("otlp" + suffix).map(one -> Binder.bind(Otlp.class, one)),
+                s.optional("jaeger" + suffix).map(one -> Binder.bind(Jaeger.class, one)),
+                s.optional("zipkin" + suffix).map(one -> Binder.bind(Zipkin.class, one)),
+                s.optional("kafka" + suffix).map(one -> Binder.bind(KafkaReceiverConfig.class, one)),
                 named);
     }
 
@@ -57,26 +57,15 @@ public record ReceiversConfig(
     /** Receiver {@code otlp}. */
     public record Otlp(Protocols protocols) {
 
-        static Otlp of(Section s) {
-            return new Otlp(Protocols.of(s.section("protocols")));
-        }
     }
 
     /** The protocols that are on. */
     public record Protocols(Optional<Grpc> grpc, Optional<OtlpHttp> http) {
 
-        static Protocols of(Section s) {
-            return new Protocols(
-                    s.optional("grpc").map(Grpc::of), s.optional("http").map(OtlpHttp::of));
-        }
     }
 
     /** OTLP over HTTP. */
     public record OtlpHttp(@Inline Http server, String tracesUrlPath, String logsUrlPath) {
-
-        static OtlpHttp of(Section s) {
-            return new OtlpHttp(Http.of(s), s.text("traces_url_path"), s.text("logs_url_path"));
-        }
 
         /** The path that spans are posted to; it begins with a slash. */
         public String path() {
@@ -92,15 +81,6 @@ public record ReceiversConfig(
     /** Receiver {@code jaeger}. */
     public record Jaeger(JaegerProtocols protocols) {
 
-        static Jaeger of(Section s) {
-            Section protocols = s.section("protocols");
-            return new Jaeger(
-                    new JaegerProtocols(
-                            protocols.optional("grpc").map(Grpc::of),
-                            protocols.optional("thrift_http").map(Http::of),
-                            protocols.optional("thrift_compact").map(Udp::of),
-                            protocols.optional("thrift_binary").map(Udp::of)));
-        }
     }
 
     /** The protocols of Jaeger that are on. */
@@ -117,9 +97,6 @@ public record ReceiversConfig(
      */
     public record Zipkin(@Inline Http server, boolean parseStringTags) {
 
-        static Zipkin of(Section s) {
-            return new Zipkin(Http.of(s), s.bool("parse_string_tags"));
-        }
     }
 
     /**
@@ -139,15 +116,6 @@ public record ReceiversConfig(
             int workers,
             int socketBufferSize) {
 
-        static Udp of(Section s) {
-            return new Udp(
-                    s.text("endpoint"),
-                    s.text("tenant"),
-                    s.integer("queue_size"),
-                    s.integer("max_packet_size"),
-                    s.integer("workers"),
-                    s.integer("socket_buffer_size"));
-        }
     }
 
     /**
@@ -163,15 +131,6 @@ public record ReceiversConfig(
             int maxRecvMsgSizeMib,
             int maxConcurrentStreams,
             Optional<Keepalive> keepalive) {
-
-        static Grpc of(Section s) {
-            return new Grpc(
-                    s.text("endpoint"),
-                    s.optional("tls").map(Tls::of),
-                    s.integer("max_recv_msg_size_mib"),
-                    s.integer("max_concurrent_streams"),
-                    s.optional("keepalive").map(Keepalive::of));
-        }
 
         /** What the specification of OTLP recommends for a server. */
         private static final int DEFAULT_MAX_RECV_MIB = 64;
@@ -203,18 +162,6 @@ public record ReceiversConfig(
 
         private static final int DEFAULT_MAX_BODY_BYTES = 64 << 20;
 
-        static Http of(Section s) {
-            return new Http(
-                    s.text("endpoint"),
-                    s.optional("tls").map(Tls::of),
-                    s.optional("cors").map(CorsConfig::of),
-                    s.integer("max_request_body_size"),
-                    s.duration("read_timeout"),
-                    s.duration("write_timeout"),
-                    s.duration("idle_timeout"),
-                    s.bool("keep_alives_enabled"));
-        }
-
         /** The largest body that is taken, in bytes. */
         public int maxBodyBytes() {
             return maxRequestBodySize() == 0 ? DEFAULT_MAX_BODY_BYTES : maxRequestBodySize();
@@ -236,24 +183,11 @@ public record ReceiversConfig(
             String minVersion,
             List<String> cipherSuites) {
 
-        static Tls of(Section s) {
-            return new Tls(
-                    s.text("cert_file"),
-                    s.text("key_file"),
-                    s.text("cert_pem"),
-                    s.secret("key_pem"),
-                    s.text("client_ca_file"),
-                    s.text("min_version"),
-                    s.texts("cipher_suites"));
-        }
     }
 
     /** Keep-alive pings, and limits on the life of connections. */
     public record Keepalive(Optional<ServerParameters> serverParameters) {
 
-        static Keepalive of(Section s) {
-            return new Keepalive(s.optional("server_parameters").map(ServerParameters::of));
-        }
     }
 
     /** Zero stands for the library's default. */
@@ -264,13 +198,5 @@ public record ReceiversConfig(
             Duration time,
             Duration timeout) {
 
-        static ServerParameters of(Section s) {
-            return new ServerParameters(
-                    s.duration("max_connection_idle"),
-                    s.duration("max_connection_age"),
-                    s.duration("max_connection_age_grace"),
-                    s.duration("time"),
-                    s.duration("timeout"));
-        }
     }
 }

@@ -1,7 +1,6 @@
 package io.tempo.core.config;
 
 import io.tempo.core.config.schema.Secret;
-import io.tempo.core.config.schema.Section;
 
 import java.time.Duration;
 import java.util.List;
@@ -30,47 +29,15 @@ public record RemoteWriteConfig(
         boolean followRedirects)
         implements HttpClientSettings {
 
-    static RemoteWriteConfig of(Section s) {
-        return new RemoteWriteConfig(
-                s.text("url"),
-                s.text("name"),
-                s.duration("remote_timeout"),
-                s.secretMap("headers"),
-                Optional.ofNullable(s.get("http_headers")).map(ExtraHeaders::of),
-                s.optional("basic_auth").map(BasicAuth::of),
-                s.secret("bearer_token"),
-                s.text("bearer_token_file"),
-                s.optional("authorization").map(Authorization::of),
-                s.optional("oauth2").map(OAuth2::of),
-                s.optional("sigv4").map(SigV4::of),
-                Proxy.of(s),
-                s.optional("tls_config").map(Tls::of),
-                Queue.of(s.section("queue_config")),
-                s.list("write_relabel_configs", Relabel::of),
-                s.text("protobuf_message"),
-                s.bool("follow_redirects"));
-    }
-
     /** User and password, each as text or in a file. */
     public record BasicAuth(
             String username, String usernameFile, Secret password, String passwordFile) {
 
-        static BasicAuth of(Section s) {
-            return new BasicAuth(
-                    s.text("username"),
-                    s.text("username_file"),
-                    s.secret("password"),
-                    s.text("password_file"));
-        }
     }
 
     /** The Authorization header. */
     public record Authorization(String type, Secret credentials, String credentialsFile) {
 
-        static Authorization of(Section s) {
-            return new Authorization(
-                    s.text("type"), s.secret("credentials"), s.text("credentials_file"));
-        }
     }
 
     /** Tokens by OAuth 2.0's client credentials grant. */
@@ -84,17 +51,6 @@ public record RemoteWriteConfig(
             @Inline Proxy proxy,
             Optional<Tls> tlsConfig) {
 
-        static OAuth2 of(Section s) {
-            return new OAuth2(
-                    s.text("client_id"),
-                    s.secret("client_secret"),
-                    s.text("client_secret_file"),
-                    s.texts("scopes"),
-                    s.text("token_url"),
-                    s.secretMap("endpoint_params"),
-                    Proxy.of(s),
-                    s.optional("tls_config").map(Tls::of));
-        }
     }
 
     /** AWS Signature Version 4. The region and credentials default to those of the AWS SDK. */
@@ -107,16 +63,6 @@ public record RemoteWriteConfig(
             String externalId,
             String serviceName) {
 
-        static SigV4 of(Section s) {
-            return new SigV4(
-                    s.text("region"),
-                    s.text("access_key"),
-                    s.secret("secret_key"),
-                    s.text("profile"),
-                    s.text("role_arn"),
-                    s.text("external_id"),
-                    s.text("service_name"));
-        }
     }
 
     /**
@@ -127,9 +73,6 @@ public record RemoteWriteConfig(
      */
     public record Proxy(Secret proxyUrl, String noProxy, boolean proxyFromEnvironment) {
 
-        static Proxy of(Section s) {
-            return new Proxy(s.secret("proxy_url"), s.text("no_proxy"), s.bool("proxy_from_environment"));
-        }
     }
 
     /** TLS; certificates are PEM, as text or in files. */
@@ -143,17 +86,6 @@ public record RemoteWriteConfig(
             String serverName,
             boolean insecureSkipVerify) {
 
-        static Tls of(Section s) {
-            return new Tls(
-                    s.text("ca"),
-                    s.text("ca_file"),
-                    s.text("cert"),
-                    s.text("cert_file"),
-                    s.secret("key"),
-                    s.text("key_file"),
-                    s.text("server_name"),
-                    s.bool("insecure_skip_verify"));
-        }
     }
 
     /**
@@ -171,15 +103,6 @@ public record RemoteWriteConfig(
             @Key("retry_on_http_429") boolean retryOnHttp429,
             Duration sampleAgeLimit) {
 
-        static Queue of(Section s) {
-            return new Queue(
-                    s.integer("max_shards"),
-                    s.integer("max_samples_per_send"),
-                    s.duration("min_backoff"),
-                    s.duration("max_backoff"),
-                    s.bool("retry_on_http_429"),
-                    s.duration("sample_age_limit"));
-        }
     }
 
     /** A relabelling rule. */
@@ -192,15 +115,5 @@ public record RemoteWriteConfig(
             String replacement,
             String action) {
 
-        static Relabel of(Section s) {
-            return new Relabel(
-                    s.texts("source_labels"),
-                    s.text("separator"),
-                    s.text("target_label"),
-                    s.text("regex"),
-                    s.number("modulus"),
-                    s.text("replacement"),
-                    s.text("action"));
-        }
     }
 }

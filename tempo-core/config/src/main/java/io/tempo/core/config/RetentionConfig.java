@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.time.Duration;
 
 /**
@@ -19,14 +17,4 @@ public record RetentionConfig(
         Duration compactedBlockRetention,
         int retentionConcurrency,
         long maxBytes,
-        Duration bulkDeleteDelay) {
-
-    static RetentionConfig of(Section s) {
-        return new RetentionConfig(
-                s.duration("block_retention"),
-                s.duration("compacted_block_retention"),
-                s.integer("retention_concurrency"),
-                s.number("max_bytes"),
-                s.duration("bulk_delete_delay"));
-    }
-}
+        Duration bulkDeleteDelay) {}

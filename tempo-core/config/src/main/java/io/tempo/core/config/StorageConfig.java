@@ -1,16 +1,10 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.nio.file.Path;
 import java.time.Duration;
 
 /** Block {@code storage}: blocks and where they are kept. */
 public record StorageConfig(Trace trace) {
-
-    static StorageConfig of(Section s) {
-        return new StorageConfig(Trace.of(s.section("trace")));
-    }
 
     /**
      * Block {@code storage.trace}.
@@ -57,25 +51,6 @@ public record StorageConfig(Trace trace) {
             return backend();
         }
 
-        static Trace of(Section s) {
-            return new Trace(
-                    BlockConfig.of(s.section("block")),
-                    s.duration("blocklist_poll"),
-                    s.integer("blocklist_poll_concurrency"),
-                    s.integer("blocklist_poll_tenant_concurrency"),
-                    s.bool("blocklist_poll_fallback"),
-                    s.duration("blocklist_poll_stale_tenant_index"),
-                    s.integer("blocklist_poll_jitter_ms"),
-                    s.integer("blocklist_poll_tolerate_consecutive_errors"),
-                    s.integer("blocklist_poll_tolerate_tenant_failures"),
-                    s.bool("empty_tenant_deletion_enabled"),
-                    s.duration("empty_tenant_deletion_age"),
-                    s.constant(StorageBackend.class, "backend"),
-                    Local.of(s.section("local")),
-                    S3Config.of(s.section("s3")),
-                    GcsConfig.of(s.section("gcs")),
-                    AzureConfig.of(s.section("azure")));
-        }
     }
 
     /**
@@ -85,8 +60,5 @@ public record StorageConfig(Trace trace) {
      */
     public record Local(Path path) {
 
-        static Local of(Section s) {
-            return new Local(s.path("path"));
-        }
     }
 }

@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.util.List;
 
 /**
@@ -16,13 +14,4 @@ public record UiConfig(
         boolean enabled,
         String externalUrl,
         List<String> frameAncestors,
-        List<UiLinkConfig> links) {
-
-    static UiConfig of(Section s) {
-        return new UiConfig(
-                s.bool("enabled"),
-                s.text("external_url"),
-                s.texts("frame_ancestors"),
-                s.sections("links").stream().map(UiLinkConfig::of).toList());
-    }
-}
+        List<UiLinkConfig> links) {}

@@ -1,7 +1,5 @@
 package io.tempo.core.config;
 
-import io.tempo.core.config.schema.Section;
-
 import java.time.Duration;
 import java.util.Locale;
 
@@ -12,14 +10,6 @@ import java.util.Locale;
  * @param pollInterval between reads of the stored limits; zero to read them only at the start
  */
 public record UserOverridesConfig(boolean enabled, Duration pollInterval, Client client, Api api) {
-
-    static UserOverridesConfig of(Section s) {
-        return new UserOverridesConfig(
-                s.bool("enabled"),
-                s.duration("poll_interval"),
-                Client.of(s.section("client")),
-                new Api(s.section("api").bool("check_for_conflicting_runtime_overrides")));
-    }
 
     /**
      * The store of the limits.
@@ -35,16 +25,6 @@ public record UserOverridesConfig(boolean enabled, Duration pollInterval, Client
             GcsConfig gcs,
             AzureConfig azure)
             implements StoreConfig {
-
-        static Client of(Section s) {
-            return new Client(
-                    s.text("backend"),
-                    s.bool("confirm_versioning"),
-                    StorageConfig.Local.of(s.section("local")),
-                    S3Config.of(s.section("s3")),
-                    GcsConfig.of(s.section("gcs")),
-                    AzureConfig.of(s.section("azure")));
-        }
 
         @Override
         public String key() {

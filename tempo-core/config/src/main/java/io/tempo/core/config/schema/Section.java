@@ -1,17 +1,13 @@
 package io.tempo.core.config.schema;
 
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 
 /**
  * The values of a block, in the schema's order: a {@link ValueType}'s Java form for a value, a
@@ -151,40 +147,12 @@ public final class Section {
         return (Long) present(key);
     }
 
-    /** A count of more than two thousand million means "as many as there can be". */
-    public int integer(String key) {
-        return Math.clamp((Long) present(key), Integer.MIN_VALUE, Integer.MAX_VALUE);
-    }
-
-    public double decimal(String key) {
-        return (Double) present(key);
-    }
-
     public String text(String key) {
         return (String) present(key);
     }
 
-    public Secret secret(String key) {
-        return new Secret((String) present(key));
-    }
-
     public Duration duration(String key) {
         return (Duration) present(key);
-    }
-
-    public Path path(String key) {
-        return Path.of((String) present(key));
-    }
-
-    /** The constant whose name the text is, in lower case and with hyphens. */
-    public <E extends Enum<E>> E constant(Class<E> type, String key) {
-        String name = text(key).toUpperCase(Locale.ROOT).replace('-', '_');
-        return Enum.valueOf(type, name);
-    }
-
-    @SuppressWarnings("unchecked")
-    public List<String> texts(String key) {
-        return (List<String>) present(key);
     }
 
     @SuppressWarnings("unchecked")
@@ -193,44 +161,16 @@ public final class Section {
     }
 
     @SuppressWarnings("unchecked")
-    public Map<String, String> textMap(String key) {
-        return (Map<String, String>) present(key);
-    }
-
-    public Map<String, Secret> secretMap(String key) {
-        Map<String, Secret> secrets = new LinkedHashMap<>();
-        textMap(key).forEach((name, value) -> secrets.put(name, new Secret(value)));
-        return Collections.unmodifiableMap(secrets);
-    }
-
-    @SuppressWarnings("unchecked")
     public Map<String, Boolean> boolMap(String key) {
         return (Map<String, Boolean>) present(key);
-    }
-
-    @SuppressWarnings("unchecked")
-    public Map<String, List<Long>> integersMap(String key) {
-        return (Map<String, List<Long>>) present(key);
     }
 
     public Optional<Boolean> optionalBool(String key) {
         return Optional.ofNullable((Boolean) get(key));
     }
 
-    public Optional<String> optionalText(String key) {
-        return Optional.ofNullable((String) get(key));
-    }
-
     public Optional<Section> optional(String key) {
         return Optional.ofNullable(section(key));
-    }
-
-    public <R> List<R> list(String key, Function<Section, R> item) {
-        List<R> items = new ArrayList<>();
-        for (Section section : sections(key)) {
-            items.add(item.apply(section));
-        }
-        return List.copyOf(items);
     }
 
     private Object present(String key) {
