@@ -22,7 +22,12 @@ import io.tempo.querier.diagnosis.traces.FilteredTraces;
 import io.tempo.querier.facts.scan.ReadWindow;
 import io.tempo.querier.plan.FactPlan;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -38,6 +43,9 @@ class ArchitectureTest {
     private static final String BLOCK_BUILDER = "io.tempo.blockbuilder..";
     private static final String METRICS_GENERATOR = "io.tempo.metricsgen..";
     private static final String BACKEND = "io.tempo.backend..";
+
+    /** A line that is not blank, a comment or an import. */
+    private static final Pattern CODE = Pattern.compile("^\\s*+(?!//|/\\*|\\*(\\s|/|$)|import\\s)\\S");
 
     private static final Pattern STARTS_THREAD =
             Pattern.compile(
@@ -200,6 +208,41 @@ class ArchitectureTest {
                         "io.tempo.core.block..",
                         "io.tempo.core.storage..")
                 .check(MainClasses.ALL);
+    }
+
+    /** Raise a budget only with a reason in the commit message, and lower it when code goes. */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            benchmarks, 6540
+            tempo-app, 16806
+            tempo-backend, 8706
+            tempo-blockbuilder, 2236
+            tempo-core/cloud, 3584
+            tempo-core/config, 6052
+            tempo-core/index, 14072
+            tempo-core/kafka, 5792
+            tempo-core/model, 12555
+            tempo-core/peers, 1854
+            tempo-core/runtime, 5602
+            tempo-core/storage, 22509
+            tempo-core/traceql, 22642
+            tempo-distributor, 6565
+            tempo-junit, 1115
+            tempo-livestore, 7909
+            tempo-metricsgen, 7665
+            tempo-querier/api, 7907
+            tempo-querier/diagnosis, 16261
+            tempo-querier/engine, 20828
+            tempo-ui, 17998
+            """)
+    void aModuleStaysWithinItsLinesOfCode(String module, long budget) throws IOException {
+        long lines = 0;
+        try (Stream<Path> files = Files.walk(Path.of("..", module, "src", "main"))) {
+            for (Path file : files.filter(one -> one.toString().matches(".*\\.(java|tsx?)")).toList()) {
+                lines += Files.readString(file).lines().filter(CODE.asPredicate()).count();
+            }
+        }
+        assertThat(lines).as("lines of code in " + module).isBetween(budget / 2, budget);
     }
 
     /** Classes that protobuf generates do not count. */
