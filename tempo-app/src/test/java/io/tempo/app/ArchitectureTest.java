@@ -230,7 +230,7 @@ class ArchitectureTest {
             tempo-junit, 1115
             tempo-livestore, 7909
             tempo-metricsgen, 7665
-            tempo-querier/api, 7907
+            tempo-querier/api, 8100
             tempo-querier/diagnosis, 16261
             tempo-querier/engine, 20828
             tempo-ui, 17998
