@@ -15,7 +15,6 @@ import io.tempo.core.index.rollup.RollupPart;
 import io.tempo.core.index.search.IndexSearch;
 import io.tempo.core.index.search.TimesPart;
 import io.tempo.core.index.search.ValuesPart;
-import io.tempo.core.model.SizeSettings;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -50,7 +49,7 @@ final class IndexParts {
     private static final long LEAST_ROW_GROUP_BYTES = 1 << 20;
 
     /** Facts and rollups hold about 250 bytes of columns for each span of a slice. */
-    private static final int SLICE_SPANS = SizeSettings.get("indexSliceSpans", 100_000);
+    private static final int SLICE_SPANS = 100_000;
 
     /** Each file has this part, except those of releases that counted log records as spans. */
     private static final String HIDES_RECORDS = "hides-log-records.1";
@@ -91,6 +90,8 @@ final class IndexParts {
                 Stream.concat(parts.stream(), copyFiles.stream())
                         .map(part -> part.builder(block, memoryBytes / 2))
                         .toList();
+        // Slices decode some columns twice. The writer of a new block has just held all of them.
+        int sliceSpans = meta.compactionLevel() > 0 ? SLICE_SPANS : Integer.MAX_VALUE;
         long blockBytes = Math.max(meta.size(), rowGroups * LEAST_ROW_GROUP_BYTES);
         IndexWriter writer = new IndexWriter(out, (long) (SHARE_OF_BLOCK * blockBytes), cancelled);
         writer.pageBeyondLimit(HIDES_RECORDS, new byte[0]);
@@ -102,7 +103,7 @@ final class IndexParts {
                     throw new CancellationException("indexing was cancelled");
                 }
                 IndexPart.addRowGroup(
-                        builders, rowGroup, block.table(rowGroup), SLICE_SPANS, writer);
+                        builders, rowGroup, block.table(rowGroup), sliceSpans, writer);
             }
             // Flat tables and hashes have kept to shares of their row groups. The listed values,
             // and then the rollup, get no more than is left.
