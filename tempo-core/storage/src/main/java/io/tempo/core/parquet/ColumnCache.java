@@ -12,6 +12,7 @@ import org.apache.parquet.format.SchemaElement;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 
@@ -104,6 +105,8 @@ public final class ColumnCache {
     private volatile long maxBytes;
     private final List<Cache<Key, Part>> tiers;
 
+    /** Bytes of the selections for which the last tier has not made room yet. */
+    private final AtomicLong undividedBytes = new AtomicLong();
     /** Schemas; those that were used last. The files of one store have one of very few. */
     private final Cache<Object, Object> schemas =
             Caffeine.newBuilder().maximumSize(MAX_SCHEMAS).build();
@@ -197,7 +200,9 @@ public final class ColumnCache {
             if (kind.tier == SELECTION_TIER && isClosed(file)) {
                 tiers.get(kind.tier).invalidate(key);
             }
-            if (kind.tier < TIERS - 1) {
+            // Dividing costs more than decoding a small selection, of which a query has thousands.
+            if (kind.tier < SELECTION_TIER
+                    || (kind.tier == SELECTION_TIER && undividedBytes.addAndGet(weight) > limit / 8)) {
                 divide();
             }
         }
@@ -251,6 +256,7 @@ public final class ColumnCache {
     }
 
     private synchronized void divide() {
+        undividedBytes.set(0);
         long left = maxBytes;
         for (int i = 0; i < TIERS - 1; i++) {
             Cache<Key, Part> tier = tiers.get(i);
