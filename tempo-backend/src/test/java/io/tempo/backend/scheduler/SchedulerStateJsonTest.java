@@ -54,8 +54,6 @@ class SchedulerStateJsonTest {
                                                 "why",
                                                 NOW,
                                                 Duration.ofMillis(1500))),
-                                true,
-                                true,
                                 true),
                         List.of(job),
                         List.of(

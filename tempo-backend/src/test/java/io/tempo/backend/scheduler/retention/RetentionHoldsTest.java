@@ -95,24 +95,15 @@ final class RetentionHoldsTest {
     }
 
     private void loseState() throws IOException {
-        changeState(
-                _ ->
-                        new RetentionState(
-                                Instant.EPOCH, null, Map.of(), List.of(), false, false, false));
+        changeState(_ -> new RetentionState(Instant.EPOCH, null, Map.of(), List.of(), false));
     }
 
-    /** Makes the state that of version 0.9, 0.10 or 0.11. */
+    /** Makes the state that of version 0.9 to 0.12. */
     private void upgradeFrom(int minor) throws IOException {
         changeState(
                 s ->
                         new RetentionState(
-                                s.since(),
-                                s.lastPass(),
-                                s.policies(),
-                                s.holds(),
-                                minor > 9,
-                                minor > 10,
-                                false));
+                                s.since(), s.lastPass(), s.policies(), s.holds(), minor > 11));
     }
 
     private void stopFor(Duration outage) throws IOException {
@@ -388,9 +379,9 @@ final class RetentionHoldsTest {
         "9, vParquet5, 1, 3, true",
         "9, vParquet5, 0, 3, false",
         "9, vParquet5, 1, 0, false",
-        "10, vParquet5, 1, 3, false",
+        "12, vParquet5, 1, 3, false",
         "10, vParquet3, 0, 3, true",
-        "11, vParquet3, 0, 3, false"
+        "12, vParquet3, 0, 3, false"
     })
     void anUpgradeHoldsOnlyTracesThatTheFormerVersionMayHaveSkipped(
             int minor, String format, int level, int ageDays, boolean isHeld) throws IOException {
