@@ -379,9 +379,9 @@ final class RetentionHoldsTest {
         "9, vParquet5, 1, 3, true",
         "9, vParquet5, 0, 3, false",
         "9, vParquet5, 1, 0, false",
-        "12, vParquet5, 1, 3, false",
+        "11, vParquet5, 1, 3, true",
         "10, vParquet3, 0, 3, true",
-        "12, vParquet3, 0, 3, false"
+        "11, vParquet3, 0, 3, true"
     })
     void anUpgradeHoldsOnlyTracesThatTheFormerVersionMayHaveSkipped(
             int minor, String format, int level, int ageDays, boolean isHeld) throws IOException {
