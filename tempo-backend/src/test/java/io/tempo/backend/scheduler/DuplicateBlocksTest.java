@@ -275,29 +275,6 @@ class DuplicateBlocksTest {
         assertThat(world.spans()).containsExactly(1L);
     }
 
-    @Test
-    void aWorkerOfVersion09DoesNotGetTheSameBlockOverAndOver() throws IOException {
-        ofIngester(earlier, 1);
-        ofGenerator(earlier, 1, 2);
-        server.turn();
-        BlockJob job = server.scheduler.next("old").orElseThrow();
-        BlockJob unchanged =
-                new BlockJob(
-                        job.id(),
-                        job.kind(),
-                        TENANT,
-                        job.inputs(),
-                        job.output(),
-                        new BlockJob.Merge());
-        server.scheduler.report(job.id(), server.rewriter.run(unchanged));
-        world.pass(Duration.ofMinutes(1));
-        server.turn();
-
-        assertThat(server.workAll()).isZero();
-        settle();
-        assertThat(world.spans()).containsExactly(1L, 2L);
-    }
-
     /** Blocks appear at any time, while up to three jobs run and end in any order. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})

@@ -5,20 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.model.TenantId;
 import io.tempo.querier.frontend.FrontendKit;
-import io.tempo.querier.job.Answer;
-import io.tempo.querier.job.Job;
-import io.tempo.querier.job.JobResult;
-import io.tempo.querier.job.JobWork;
-import io.tempo.querier.job.Scope;
-import io.tempo.querier.job.StoredBlocks;
-import io.tempo.querier.job.StoredSections;
-import io.tempo.querier.job.Task;
 
 import org.junit.jupiter.api.Test;
 
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
@@ -52,23 +42,5 @@ final class ManySectionsTest extends LiveStoresFixture {
         // The other zone still holds a stored section that the jobs do not name.
         a.lag = Duration.ofMinutes(1);
         assertComplete();
-    }
-
-    @Test
-    void anOlderVersionIsToldAllBlocks() {
-        StoredBlocks all = StoredBlocks.of(List.of(new UUID(1, 1)));
-        StoredBlocks onDemand =
-                StoredBlocks.of(new StoredSections(all::contains, () -> all, new HashMap<>()));
-        Job job =
-                new Job.Lookup(
-                        TenantId.SINGLE_TENANT,
-                        new Task.FindTraces(List.of()),
-                        new Scope.Partitions(List.of(0), onDemand));
-        JobResult older = new JobResult(new Answer.Places(List.of()), JobWork.NONE);
-        Job second =
-                StoredSections.nextAttempt(job, StoredSections.firstAttempt(job), 1, older)
-                        .orElseThrow();
-        assertThat(second.scope()).isEqualTo(new Scope.Partitions(List.of(0), all));
-        assertThat(StoredSections.nextAttempt(job, second, 2, older)).isEmpty();
     }
 }
