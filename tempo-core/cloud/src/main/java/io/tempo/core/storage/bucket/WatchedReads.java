@@ -92,6 +92,7 @@ final class WatchedReads {
         try {
             requests.add(start(read, progress, outcomes));
             long sent = System.nanoTime();
+            boolean hasStalled = false;
             for (int failed = 0; ; ) {
                 long polled = System.nanoTime();
                 long untilHedge =
@@ -106,11 +107,15 @@ final class WatchedReads {
                     }
                 } else if (System.nanoTime() - polled > stallNanos) {
                     outage.resumed(System.nanoTime());
-                } else if ((isStalled(began, progress) && requests.size() == 1)
-                        || untilHedge <= stallNanos / 10) {
-                    sent = System.nanoTime();
-                    repeated.increment();
-                    requests.add(start(read, progress, outcomes));
+                } else {
+                    // Hedges do not replace this repeat, since they may have used dead connections.
+                    boolean isFirstStall = isStalled(began, progress) && !hasStalled;
+                    hasStalled |= isFirstStall;
+                    if (isFirstStall || untilHedge <= stallNanos / 10) {
+                        sent = System.nanoTime();
+                        repeated.increment();
+                        requests.add(start(read, progress, outcomes));
+                    }
                 }
             }
         } catch (InterruptedException e) {

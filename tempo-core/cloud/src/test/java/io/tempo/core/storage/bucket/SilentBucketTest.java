@@ -29,9 +29,9 @@ final class SilentBucketTest {
     private final AtomicInteger reconnects = new AtomicInteger();
     private final AtomicInteger requests = new AtomicInteger();
     private volatile boolean isSilent;
-    private final BucketClient client = newClient();
+    private final BucketClient client = newClient(Duration.ZERO);
 
-    private BucketClient newClient() {
+    private BucketClient newClient(Duration hedgeAt) {
         Bucket bucket =
                 (Bucket)
                         Proxy.newProxyInstance(
@@ -46,7 +46,7 @@ final class SilentBucketTest {
         BackoffConfig backoff = new BackoffConfig(Duration.ZERO, Duration.ZERO);
         return new BucketClient(
                 bucket,
-                new BucketSettings("", 10, backoff, Duration.ZERO, 0, 1, PartSizes.of(0), 1, 0),
+                new BucketSettings("", 10, backoff, hedgeAt, 2, 1, PartSizes.of(0), 1, 0),
                 new RequestMetrics(metrics),
                 Duration.ofMillis(500));
     }
@@ -84,6 +84,16 @@ final class SilentBucketTest {
                 (_, _) -> reconnects.get() == 0 ? waitFor(end) : "on a new connection";
 
         assertThat(client.read("read", "x", read)).isEqualTo("on a new connection");
+    }
+
+    @Test
+    void aReadIsSentAgainAfterAReconnectAlsoIfItsHedgeHasStalled() throws IOException {
+        BucketClient.Request<String> read =
+                (_, _) -> reconnects.get() == 0 ? waitFor(end) : "on a new connection";
+
+        try (BucketClient hedging = newClient(Duration.ofMillis(1))) {
+            assertThat(hedging.read("read", "x", read)).isEqualTo("on a new connection");
+        }
     }
 
     @Test
