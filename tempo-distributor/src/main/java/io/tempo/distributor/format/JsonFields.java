@@ -13,6 +13,7 @@ import com.google.common.base.Ascii;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 
+import io.grpc.Status;
 import io.opentelemetry.proto.common.v1.AnyValue;
 import io.tempo.core.json.JsonProblem;
 import io.tempo.core.server.RequestException;
@@ -88,6 +89,12 @@ final class JsonFields extends FieldReader {
     RequestException malformed(JsonProcessingException e) {
         JsonProblem problem = JsonProblem.of(e, parser);
         return malformed(place(problem.line(), problem.column()), problem.what());
+    }
+
+    /** The refusal of binary data, which Jackson takes for UTF-32 if it begins with zeros. */
+    static RequestException notText(String format) {
+        return new RequestException(
+                Status.Code.INVALID_ARGUMENT, "malformed " + format + ": not UTF-8 text");
     }
 
     /** Moves to the next token and returns it; null at the end of the text. */

@@ -15,6 +15,7 @@ import io.tempo.core.server.BodyDecoder;
 import io.tempo.core.server.RequestException;
 
 import java.io.BufferedInputStream;
+import java.io.CharConversionException;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -88,6 +89,8 @@ public final class TraceFile {
             reader.read(file);
         } catch (OtlpException e) {
             throw new RequestException(Status.Code.INVALID_ARGUMENT, e.getMessage());
+        } catch (CharConversionException e) {
+            throw JsonFields.notText("JSON");
         } catch (ZipException | ZstdIOException | EOFException | InvalidProtocolBufferException e) {
             throw new RequestException(
                     Status.Code.INVALID_ARGUMENT, "the file is damaged or cut off");

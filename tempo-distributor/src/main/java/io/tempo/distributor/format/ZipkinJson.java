@@ -8,6 +8,7 @@ import io.opentelemetry.proto.trace.v1.Span;
 import io.tempo.core.server.RequestException;
 
 import java.io.ByteArrayInputStream;
+import java.io.CharConversionException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Locale;
@@ -43,6 +44,8 @@ public record ZipkinJson(boolean version1, boolean parseStringTags) implements S
             } catch (JsonProcessingException e) {
                 throw in.malformed(e);
             }
+        } catch (CharConversionException e) {
+            throw JsonFields.notText("Zipkin JSON");
         } catch (IOException e) {
             throw new UncheckedIOException("reading from an array failed", e);
         }

@@ -17,8 +17,10 @@ import io.tempo.core.server.RequestException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 
@@ -137,6 +139,17 @@ class MappingTest {
     void wrongFieldsAreNamed(String field, String reason) {
         assertThatThrownBy(() -> zipkin(false, field))
                 .hasMessageStartingWith("malformed Zipkin JSON at line 1, column 2: " + reason);
+    }
+
+    /** The zeros make Jackson take these for UTF-32. The first begins a list in Thrift. */
+    @ParameterizedTest
+    @ValueSource(strings = {"0c000000010a00011234567811111111", "0001000061626364"})
+    void aBinaryBodyIsRefusedAsJson(String hex) {
+        byte[] body = HexFormat.of().parseHex(hex);
+
+        assertThatThrownBy(() -> Decoding.spans(new ZipkinJson(false, false), body))
+                .isInstanceOf(RequestException.class)
+                .hasMessage("malformed Zipkin JSON: not UTF-8 text");
     }
 
     @Test

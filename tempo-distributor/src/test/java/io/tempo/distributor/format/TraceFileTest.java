@@ -199,4 +199,12 @@ class TraceFileTest {
                                         .isInstanceOf(RequestException.class)
                                         .hasMessageContaining(reason));
     }
+
+    /** The zeros make Jackson take it for UTF-32. */
+    @Test
+    void aBinaryFileIsRefused() {
+        assertThatThrownBy(() -> read(utf8("{\0\0\0binary data")))
+                .isInstanceOf(RequestException.class)
+                .hasMessage("malformed JSON: not UTF-8 text");
+    }
 }
