@@ -20,6 +20,9 @@ public final class Rendering {
     /** Text that needs no quotes, also for readers of YAML 1.1. */
     private static final Pattern PLAIN = Pattern.compile("(?!(?i:true|false|yes|no|on|off|y|n|null)$)[A-Za-z/][\\w/.:+%$^,-]*(?<!:)");
 
+    /** The control characters that JSON allows in a string, and YAML does not. */
+    private static final Pattern UNPRINTABLE = Pattern.compile("[\\x7f-\\x9f]");
+
     private Rendering() {}
 
     /** The whole section. */
@@ -175,6 +178,10 @@ public final class Rendering {
 
     /** Text, in quotes where YAML would otherwise take it for something else. */
     private static String quoted(String text) {
-        return PLAIN.matcher(text).matches() ? text : TextNode.valueOf(text).toString().replace("\177", "\\x7f");
+        return PLAIN.matcher(text).matches()
+                ? text
+                : UNPRINTABLE
+                        .matcher(TextNode.valueOf(text).toString())
+                        .replaceAll(one -> "\\\\x%02x".formatted((int) one.group().charAt(0)));
     }
 }
