@@ -44,6 +44,10 @@ public final class TraceCombiner {
     private final long maxSpanBytes;
     private final Span begin;
     private final Map<SpanKey, Span> seen = new HashMap<>();
+
+    /** Further spans with the key of one in {@link #seen}, by their id mixed with their start. */
+    private final Map<SpanKey, Span> attempts = new HashMap<>();
+
     private boolean hasSpanParts;
     private List<ResourceSpans.Builder> resources = new ArrayList<>();
     private int parts;
@@ -197,13 +201,21 @@ public final class TraceCombiner {
             }
             Span stored = asStored(span);
             Span first = seen.putIfAbsent(SpanKey.of(span), stored);
-            if (first == null || !SpanParts.repeats(first, stored)) {
+            if (first == null || !(SpanParts.repeats(first, stored) || repeatsAttempt(stored))) {
                 hasSpanParts |= first != null;
                 size += TraceCut.bytes(stored);
                 recordBytes += LogRecordEvents.isRecord(stored) ? TraceCut.bytes(stored) : 0;
                 kept.addSpans(stored);
             }
         }
+    }
+
+    /** Some agents give all attempts of a call one id, and each source may have them all. */
+    private boolean repeatsAttempt(Span span) {
+        SpanKey key = SpanKey.of(span);
+        long id = key.id() ^ span.getStartTimeUnixNano();
+        Span earlier = attempts.putIfAbsent(new SpanKey(id, key.kind()), span);
+        return earlier != null && SpanParts.repeats(earlier, span);
     }
 
     private void cut() {
@@ -215,6 +227,7 @@ public final class TraceCombiner {
             // Otherwise there is but the one span that always stays.
             end = cut.end();
             seen.values().removeIf(span -> !takesFrom(span));
+            attempts.values().removeIf(span -> !takesFrom(span));
         }
     }
 

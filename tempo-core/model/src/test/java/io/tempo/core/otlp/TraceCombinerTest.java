@@ -36,6 +36,22 @@ class TraceCombinerTest {
     }
 
     @Test
+    void keepsManyAttemptsWithOneIdOnceEach() {
+        Span.Builder[] attempts = new Span.Builder[30];
+        for (int i = 0; i < attempts.length; i++) {
+            attempts[i] = span(1, SpanKind.SPAN_KIND_CLIENT).setName("attempt " + i);
+            attempts[i].setStartTimeUnixNano(10 + i).setEndTimeUnixNano(11 + i);
+        }
+        TraceCombiner combiner = new TraceCombiner(0);
+        combiner.add(part("a", attempts));
+        long bytes = combiner.bytes();
+        combiner.add(part("a", attempts));
+        long bytesWithCopy = combiner.bytes();
+        assertThat(names(combiner.result())).hasSize(attempts.length).doesNotHaveDuplicates();
+        assertThat(bytesWithCopy).isEqualTo(bytes);
+    }
+
+    @Test
     void joinsThePartsOfASpan() {
         Span.Builder begun = span(1, SpanKind.SPAN_KIND_SERVER).setName("job");
         begun.setStartTimeUnixNano(5).setEndTimeUnixNano(5).addAttributes(Traces.attribute("a", 1));
