@@ -164,11 +164,14 @@ public final class TempoApi implements AutoCloseable {
      * Sends a DELETE request and waits for the response.
      *
      * @param ifConflict decides after a 409 whether the request is repeated with {@code force=true}
-     * @throws CommandFailedException as {@link #get}
+     * @throws CommandFailedException as {@link #get}, and if it is not repeated
      */
     public Answer delete(ApiRequest request, BooleanSupplier ifConflict) throws CommandFailedException {
         HttpResponse<byte[]> response = exchange(prototype.copy().DELETE(), request);
-        if (response.statusCode() == 409 && ifConflict.getAsBoolean()) {
+        if (response.statusCode() == 409) {
+            if (!ifConflict.getAsBoolean()) {
+                throw new CommandFailedException("nothing was deleted");
+            }
             response = exchange(prototype.copy().DELETE(), request.with("force", true));
         }
         return answer(checked(response));

@@ -4,6 +4,7 @@ import static io.tempo.integration.PinnedTraces.pin;
 import static io.tempo.integration.PinnedTraces.unpin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -12,6 +13,8 @@ import com.google.common.collect.MoreCollectors;
 import com.google.common.hash.Hashing;
 
 import io.opentelemetry.proto.trace.v1.TracesData;
+import io.tempo.app.client.ApiRequest;
+import io.tempo.app.client.TempoApi;
 import io.tempo.core.files.FileTrees;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.testing.Eventually;
@@ -28,6 +31,7 @@ import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
@@ -161,6 +165,22 @@ final class PinTest {
     }
 
     @Test
+    void aPinIsWholeAlthoughLookupsAreLimited() throws Exception {
+        start();
+        for (int span = 1; span <= 30; span++) {
+            send(TRACE, span, 0, SERVER, "GET /cart");
+        }
+        stop();
+        start("overrides: {defaults: {global: {max_bytes_per_trace: 1000}}}");
+        List<String> limited = spanNames("");
+        expect(pin(api, TRACE, ""), 200);
+        assertThat(spanNames("")).hasSameSizeAs(limited).hasSizeLessThan(30);
+
+        dropAllButPins();
+        assertThat(spanNames("")).hasSize(30);
+    }
+
+    @Test
     void mcpReturnsAPinnedTrace() throws Exception {
         start();
         sendAndPin(TRACE, "GET /cart");
@@ -195,6 +215,13 @@ final class PinTest {
         dropAllButPins();
         expect(unpin(api, TRACE), 409, "last copy", "force=true");
         assertThat(run("pin", TRACE, "--remove").err()).contains("last copy", "--yes");
+        try (TempoApi declining = new TempoApi(tempo.http("").toString(), Duration.ofMinutes(1))) {
+            assertThatThrownBy(
+                            () ->
+                                    declining.delete(
+                                            new ApiRequest("api", "pins", TRACE), () -> false))
+                    .hasMessage("nothing was deleted");
+        }
         assertThat(spanNames("")).hasSize(1);
         assertThat(run("pin", TRACE, "--remove", "--yes").code()).isZero();
         assertThat(spanNames("")).isEmpty();

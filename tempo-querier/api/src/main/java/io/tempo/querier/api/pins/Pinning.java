@@ -1,5 +1,9 @@
 package io.tempo.querier.api.pins;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.joining;
+import static java.util.stream.Collectors.summingLong;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.base.Ascii;
 import com.google.common.util.concurrent.Striped;
@@ -23,12 +27,11 @@ import io.tempo.querier.job.TraceColumns;
 
 import java.io.IOException;
 import java.time.Clock;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.Lock;
 import java.util.function.BiFunction;
-import java.util.stream.Collectors;
 
 /**
  * Pins and unpins traces. Processes share no lock, so a pin is written first, then checked against
@@ -92,7 +95,9 @@ public final class Pinning {
             Lock lock = tenants.get(tenant);
             lock.lockInterruptibly();
             try {
-                if (commit(store.write(tenant, id, description, trace), redactions)) {
+                // Before the write too, since a crash after it would leave redacted spans.
+                if (rules.redactions().version(tenant, id).equals(redactions)
+                        && commit(store.write(tenant, id, description, trace), redactions)) {
                     return;
                 }
             } finally {
@@ -190,10 +195,13 @@ public final class Pinning {
 
     private static String largest(List<Pin> pins) {
         return pins.stream()
-                .sorted(Comparator.comparingLong(Pin::bytes).reversed())
+                .collect(groupingBy(pin -> pin.trace().toHex(), summingLong(Pin::bytes)))
+                .entrySet()
+                .stream()
+                .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
                 .limit(NAMED_IN_REFUSAL)
-                .map(pin -> "%s (%,d bytes)".formatted(pin.trace().toHex(), pin.bytes()))
-                .collect(Collectors.joining(", ", "the largest: ", ". 'tempo pin' lists them all"));
+                .map(trace -> "%s (%,d bytes)".formatted(trace.getKey(), trace.getValue()))
+                .collect(joining(", ", "the largest: ", ". 'tempo pin' lists them all"));
     }
 
     private static ApiException refusal(String message) {
