@@ -23,7 +23,6 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,10 +53,18 @@ public final class ErrorGroups {
     /** A group for each single error. */
     private final Map<ErrorKey, ErrorGroup> byKey = new HashMap<>();
 
-    /** The errors that are not noise; null until {@link #counted} is called. */
-    private Map<ErrorKey, CountedError> counted;
+    /** One error of a group. */
+    private record Member(String id, ErrorGroup error) {}
 
+    // These two serve each incident of an outage. They have no noise, and are null until errors()
+    // is called.
+    private List<CountedError> counted;
+    private Map<ErrorGroup, List<Member>> members;
     private final List<ErrorGroup> groups;
+
+    /** Null until {@link #withIds} is called. */
+    private Map<String, ErrorGroup> groupsById;
+
     private final UnaryOperator<String> services;
 
     /** The number of traces whose errors all began in spans that have not arrived. */
@@ -107,18 +114,23 @@ public final class ErrorGroups {
 
     /** Returns each error that is not noise, also those whose messages share a group. */
     public List<CountedError> errors() {
-        Map<String, CountedError> byId = new TreeMap<>();
-        counted().values().forEach(error -> byId.merge(error.id(), error, CountedError::plus));
-        return List.copyOf(byId.values());
-    }
-
-    private Map<ErrorKey, CountedError> counted() {
         if (counted == null) {
-            counted =
-                    new LinkedHashMap<>(
-                            Maps.transformValues(
-                                    Maps.filterValues(byKey, one -> !one.isNoise()),
-                                    ErrorGroup::counted));
+            Map<String, CountedError> byId = new TreeMap<>();
+            Map<ErrorKey, Member> all = new HashMap<>();
+            for (ErrorGroup one : Maps.filterValues(byKey, one -> !one.isNoise()).values()) {
+                CountedError error = one.counted();
+                byId.merge(error.id(), error, CountedError::plus);
+                all.put(one.key(), new Member(error.id(), one));
+            }
+            counted = List.copyOf(byId.values());
+            members =
+                    Maps.toMap(
+                            groups,
+                            group ->
+                                    group.members().stream()
+                                            .filter(all::containsKey)
+                                            .map(all::get)
+                                            .toList());
         }
         return counted;
     }
@@ -130,11 +142,12 @@ public final class ErrorGroups {
      * @param wanted tests the {@link CountedError#id}
      */
     public List<ErrorReport.Group> groupsOf(Predicate<String> wanted) {
+        var _ = errors();
         List<ErrorGroup> parts = new ArrayList<>();
         for (ErrorGroup group : groups) {
-            group.members().stream()
-                    .filter(key -> counted().containsKey(key) && wanted.test(counted.get(key).id()))
-                    .map(byKey::get)
+            members.get(group).stream()
+                    .filter(member -> wanted.test(member.id))
+                    .map(Member::error)
                     .map(one -> new ErrorGroup(group.key(), one.key(), one.tally()))
                     .reduce(ErrorGroup::add)
                     .ifPresent(
@@ -200,8 +213,14 @@ public final class ErrorGroups {
     }
 
     private List<ErrorGroup> withIds(List<String> ids) {
-        Map<String, ErrorGroup> byId = Maps.uniqueIndex(groups, group -> group.key().id());
-        return ids.stream().distinct().filter(byId::containsKey).map(byId::get).toList();
+        if (groupsById == null) {
+            groupsById = Maps.uniqueIndex(groups, group -> group.key().id());
+        }
+        return ids.stream()
+                .distinct()
+                .filter(groupsById::containsKey)
+                .map(groupsById::get)
+                .toList();
     }
 
     private List<ErrorGroup> group() {

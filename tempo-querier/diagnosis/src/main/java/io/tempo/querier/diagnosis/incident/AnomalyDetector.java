@@ -1,5 +1,7 @@
 package io.tempo.querier.diagnosis.incident;
 
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Multimaps;
 
@@ -22,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Finds the times in which routes had far more errors or slow requests than in the hour before, and
@@ -98,7 +101,9 @@ final class AnomalyDetector {
     private final SeriesSet series;
 
     private final List<Anomaly> found = new ArrayList<>();
-    private final List<ErrorAnomaly> outages = new ArrayList<>();
+
+    /** By the route of their subject. */
+    private final ListMultimap<String, ErrorAnomaly> outages = ArrayListMultimap.create();
 
     private AnomalyDetector(SeriesSet series) {
         this.series = series;
@@ -248,6 +253,9 @@ final class AnomalyDetector {
      * its times and be blamed for it. A single error has an anomaly of its own.
      */
     private void addIncreased(SeriesKey subject, List<SeriesKey> keys, ChangePointSearch.Run run) {
+        if (keys.size() == 1) {
+            return;
+        }
         Map<String, Occurrences> errors =
                 Maps.transformValues(
                         Multimaps.asMap(Multimaps.index(keys, SeriesKey::error)),
@@ -313,7 +321,7 @@ final class AnomalyDetector {
                         isClearer ? inner : inside);
         found.add(anomaly);
         if (fails && isHarmful && any.value() >= Baseline.DISTORTING_SHARE) {
-            outages.add(anomaly);
+            outages.put(subject.route(), anomaly);
         }
     }
 
@@ -340,7 +348,9 @@ final class AnomalyDetector {
     /** Returns the outages of a series' route, of its service, and of the services it calls. */
     private List<Period> outagesOf(SeriesKey key) {
         CallGraph.Node own = CallGraph.service(key.service());
-        return outages.stream()
+        return Stream.of("", key.route(), series.endpointOf(key))
+                .distinct()
+                .flatMap(route -> outages.get(route).stream())
                 .filter(one -> key.isProbe() || !one.subject().isProbe())
                 .filter(
                         one ->
@@ -349,8 +359,7 @@ final class AnomalyDetector {
                                                 .leadsTo(
                                                         own,
                                                         CallGraph.service(one.subject().service()))
-                                        : one.subject().service().equals(key.service())
-                                                && series.isInRoute(key, one.subject().route()))
+                                        : one.subject().service().equals(key.service()))
                 .map(Anomaly::period)
                 .toList();
     }

@@ -7,6 +7,7 @@ import io.tempo.querier.diagnosis.incident.series.SeriesSet;
 import io.tempo.querier.diagnosis.incident.series.TimeSeries;
 
 import java.util.Collection;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
@@ -28,30 +29,29 @@ final class ConfinedErrors {
      * One error, or all errors of one operation.
      *
      * @param occurrences counts an error once per step, since retries are not independent
+     * @param first the first step with these errors in the pool's time, and {@code last} the last
      * @param routes the requests to each route that has these errors
      */
     private record Group(
             Collection<SeriesKey> keys,
-            TimeSeries failures,
-            double total,
+            int first,
+            int last,
             long occurrences,
             List<TimeSeries> routes) {
 
         static Group of(Collection<SeriesKey> keys, Anomaly pool, SeriesSet series) {
-            long occurrences = 0;
+            IntSummaryStatistics steps = new IntSummaryStatistics();
             for (SeriesKey key : keys) {
                 TimeSeries error = series.of(key);
-                occurrences +=
-                        IntStream.range(pool.from(), pool.to())
-                                .filter(step -> error.stored(step, step + 1) > 0)
-                                .count();
+                IntStream.range(pool.from(), pool.to())
+                        .filter(step -> error.stored(step, step + 1) > 0)
+                        .forEach(steps);
             }
-            TimeSeries failures = series.sum(keys);
             return new Group(
                     keys,
-                    failures,
-                    failures.stored(pool.from(), pool.to()),
-                    occurrences,
+                    steps.getMin(),
+                    steps.getMax(),
+                    steps.getCount(),
                     keys.stream().map(series::requestsTo).distinct().toList());
         }
 
@@ -71,7 +71,7 @@ final class ConfinedErrors {
         List<Group> groups =
                 Multimaps.index(keys, groupOf::apply).asMap().values().stream()
                         .map(some -> Group.of(some, pool, series))
-                        .filter(group -> group.total > 0)
+                        .filter(group -> group.occurrences > 0)
                         .toList();
         TimeSeries all = series.sum(keys);
         int stride = Math.ceilDiv(pool.to() - pool.from(), MAX_BOUNDS);
@@ -102,8 +102,6 @@ final class ConfinedErrors {
     }
 
     private static List<Group> confinedTo(int from, int to, List<Group> groups) {
-        return groups.stream()
-                .filter(group -> group.failures.stored(from, to) == group.total)
-                .toList();
+        return groups.stream().filter(group -> from <= group.first && group.last < to).toList();
     }
 }

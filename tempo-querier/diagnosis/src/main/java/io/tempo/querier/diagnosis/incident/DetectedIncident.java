@@ -45,23 +45,23 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
      * @param arrivedStep all spans before this step have arrived; silences are searched only up to
      *     it
      */
-    static List<Anomaly> anomaliesIn(SeriesSet series, Set<SeriesKey> skipped, int arrivedStep)
+    static ErrorPools.Pooled anomaliesIn(SeriesSet series, Set<SeriesKey> skipped, int arrivedStep)
             throws InterruptedException {
         List<Anomaly> anomalies = new ArrayList<>(AnomalyDetector.in(series, skipped));
         anomalies.addAll(
                 SilenceDetector.in(series, Math.clamp(arrivedStep, 0, series.grid().steps())));
-        return List.copyOf(anomalies);
+        return ErrorPools.addTo(anomalies, series);
     }
 
     /** Finds errors and slowdowns among the traces of a filter, which may stop without a fault. */
     static List<DetectedIncident> inFiltered(SeriesSet series, long rangeEnd)
             throws InterruptedException {
 
-        return of(AnomalyDetector.in(series, Set.of()), series, rangeEnd);
+        return of(ErrorPools.addTo(AnomalyDetector.in(series, Set.of()), series), series, rangeEnd);
     }
 
     /** Groups anomalies into incidents; {@code rangeEnd} is the queried range's last second. */
-    static List<DetectedIncident> of(List<Anomaly> found, SeriesSet series, long rangeEnd) {
+    static List<DetectedIncident> of(ErrorPools.Pooled found, SeriesSet series, long rangeEnd) {
         return Fault.among(found, series).stream()
                 .map(fault -> of(fault, series, rangeEnd))
                 .toList();

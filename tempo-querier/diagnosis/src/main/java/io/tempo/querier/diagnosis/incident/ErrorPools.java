@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Recognizes a fault that is spread over many errors, such as one whose message names a product.
@@ -38,15 +39,33 @@ final class ErrorPools {
     private final SeriesSet series;
     private final ErrorRates rates;
 
+    /**
+     * Some anomalies followed by their pools. It refers to no series, so that requests can share
+     * it. Never changed.
+     */
+    record Pooled(List<Anomaly> anomalies, IdentityHashMap<Anomaly, Anomaly> poolOfMember) {
+        /** Returns the pool whose fault an anomaly is a part of, if there is one. */
+        Optional<Anomaly> poolOf(Anomaly anomaly) {
+            return Optional.ofNullable(poolOfMember.get(anomaly));
+        }
+    }
+
     /** Finds the pools around the anomalies of single errors. */
-    ErrorPools(SeriesSet series, ErrorRates rates, List<Anomaly> anomalies) {
+    static Pooled addTo(List<Anomaly> anomalies, SeriesSet series) {
+        ErrorPools found = new ErrorPools(series, anomalies);
+        return new Pooled(
+                Stream.concat(anomalies.stream(), found.pools.stream()).toList(),
+                found.poolOfMember);
+    }
+
+    private ErrorPools(SeriesSet series, List<Anomaly> anomalies) {
         List<Anomaly> singles =
                 anomalies.stream()
                         .filter(one -> one.kind() == Anomaly.Kind.FAILURES)
                         .filter(one -> one.scope() == Anomaly.Scope.SINGLE)
                         .toList();
         this.series = series;
-        this.rates = rates;
+        rates = new ErrorRates(series);
         PoolSearch search = new PoolSearch(series, rates, singles);
         Multimaps.asMap(Multimaps.index(singles, one -> PoolSearch.subjectOf(one.subject())))
                 .forEach(
@@ -54,15 +73,6 @@ final class ErrorPools {
                             add(search.poolsOf(subject, own), own);
                             series.forgetRoutes();
                         });
-    }
-
-    List<Anomaly> all() {
-        return pools;
-    }
-
-    /** Returns the pool whose fault an anomaly is a part of, if there is one. */
-    Optional<Anomaly> poolOf(Anomaly anomaly) {
-        return Optional.ofNullable(poolOfMember.get(anomaly));
     }
 
     private void add(List<Anomaly> found, List<Anomaly> singles) {

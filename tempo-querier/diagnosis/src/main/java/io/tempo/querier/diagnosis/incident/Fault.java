@@ -67,10 +67,9 @@ final class Fault {
      * Groups the anomalies of a set of series by their common cause. Each group has at least one
      * anomaly that would be an incident by itself.
      */
-    static List<Fault> among(List<Anomaly> found, SeriesSet series) {
+    static List<Fault> among(ErrorPools.Pooled pools, SeriesSet series) {
         ErrorRates rates = new ErrorRates(series);
-        ErrorPools pools = new ErrorPools(series, rates, found);
-        List<Anomaly> anomalies = Stream.concat(found.stream(), pools.all().stream()).toList();
+        List<Anomaly> anomalies = pools.anomalies();
         List<Fault> faults = new ArrayList<>();
         IdentityHashMap<Anomaly, Fault> faultOf = new IdentityHashMap<>();
         Set<Anomaly> onlyProbes = Sets.newIdentityHashSet();
@@ -163,6 +162,7 @@ final class Fault {
 
     private static Set<String> errorsWithin(Anomaly sum, List<Anomaly> anomalies) {
         return anomalies.stream()
+                .filter(one -> one.subject().service().equals(sum.subject().service()))
                 .filter(one -> one instanceof ErrorAnomaly && one.isHarmful() && one.overlaps(sum))
                 .filter(one -> one.scope().compareTo(sum.scope()) < 0)
                 .flatMap(one -> one.keys().stream())

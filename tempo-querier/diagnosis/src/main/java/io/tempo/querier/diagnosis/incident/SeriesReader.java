@@ -50,7 +50,7 @@ final class SeriesReader {
      */
     private record Search(
             SeriesSet series,
-            List<List<Anomaly>> anomalies,
+            List<ErrorPools.Pooled> anomalies,
             boolean skipsSeries,
             boolean isOverfull,
             long memoryBytes)
@@ -94,7 +94,7 @@ final class SeriesReader {
         List<SeriesList> lists = coarse == null ? List.of(fine) : List.of(coarse, fine);
         searched = of(grid, lists);
         Set<SeriesKey> skipped = key.isLong ? SlowestSeries.beyondLimit(searched) : Set.of();
-        List<List<Anomaly>> anomalies = new ArrayList<>();
+        List<ErrorPools.Pooled> anomalies = new ArrayList<>();
         for (SeriesSet one : searched.byEnvironment()) {
             anomalies.add(DetectedIncident.anomaliesIn(one, skipped, key.arrivedStep));
         }

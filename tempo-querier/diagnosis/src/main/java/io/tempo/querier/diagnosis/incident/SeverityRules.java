@@ -371,10 +371,10 @@ final class SeverityRules {
                 series
                         .keysOf(
                                 errors.subject().service(),
+                                route,
                                 key ->
                                         key.kind() == kind
-                                                && key.isProbe() == errors.subject().isProbe()
-                                                && series.isInRoute(key, route))
+                                                && key.isProbe() == errors.subject().isProbe())
                         .stream()
                         .filter(key -> !rates.isUsual(key.error(), anomaly))
                         .forEach(key -> buckets.put(key, 0));

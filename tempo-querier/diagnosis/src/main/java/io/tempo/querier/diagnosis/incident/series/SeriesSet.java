@@ -1,5 +1,7 @@
 package io.tempo.querier.diagnosis.incident.series;
 
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Multimaps;
 
@@ -43,6 +45,7 @@ public final class SeriesSet {
 
     private final Map<SeriesKey, List<SeriesKey>> ofAllRoutes;
     private final Map<String, List<SeriesKey>> byService;
+    private final Map<String, ListMultimap<String, SeriesKey>> byServiceAndRoute = new HashMap<>();
     private final Map<List<String>, TimeSeries> traffic = new HashMap<>();
     private final Map<String, SeriesSet> environments = new HashMap<>();
     private final Streams streams;
@@ -255,6 +258,29 @@ public final class SeriesSet {
         return byService.getOrDefault(service, List.of()).stream().filter(test).toList();
     }
 
+    /**
+     * As {@link #keysOf(String, Predicate)}, among those that are {@linkplain #isInRoute in a
+     * route}.
+     */
+    public List<SeriesKey> keysOf(String service, String route, Predicate<SeriesKey> test) {
+        return route.isEmpty()
+                ? keysOf(service, test)
+                : byServiceAndRoute.computeIfAbsent(service, this::byRoute).get(route).stream()
+                        .filter(test)
+                        .toList();
+    }
+
+    private ListMultimap<String, SeriesKey> byRoute(String service) {
+        ListMultimap<String, SeriesKey> routes = ArrayListMultimap.create();
+        for (SeriesKey key : keysOf(service, _ -> true)) {
+            routes.put(key.route(), key);
+            if (!endpointOf(key).equals(key.route())) {
+                routes.put(endpointOf(key), key);
+            }
+        }
+        return routes;
+    }
+
     public TimeSeries of(SeriesKey key) {
         return sum(List.of(key));
     }
@@ -270,9 +296,13 @@ public final class SeriesSet {
      */
     public TimeSeries sum(Collection<SeriesKey> keys, Predicate<Deployment> test) {
         TimeSeries.Builder sum = new TimeSeries.Builder(grid.steps());
-        termsOf(keys)
-                .filter(term -> test.test(term.key.deployment()))
-                .forEach(term -> add(term, 0, sum));
+        for (SeriesKey key : keys) {
+            for (Term term : terms.getOrDefault(key, List.of())) {
+                if (test.test(term.key.deployment())) {
+                    add(term, 0, sum);
+                }
+            }
+        }
         return sum.build();
     }
 
@@ -352,10 +382,10 @@ public final class SeriesSet {
                         keptSum(
                                 keysOf(
                                         service,
+                                        route,
                                         key ->
                                                 key.kind().isTraffic()
-                                                        && key.isProbe() == subject.isProbe()
-                                                        && isInRoute(key, route))));
+                                                        && key.isProbe() == subject.isProbe())));
     }
 
     /** Returns the requests to all services. The result is cached. */
