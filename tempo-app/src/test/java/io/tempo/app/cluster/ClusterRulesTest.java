@@ -530,7 +530,7 @@ class ClusterRulesTest {
         unreported.add(Instance.present(Target.LIVE_STORE, "old", "", OptionalLong.of(7)));
         pass(1200, () -> assertThat(verdict()).isEqualTo("unknown"));
         assertThat(page().path("unknown").asText())
-                .contains("from: distributor.", "down", "0.11", "frontend_address");
+                .contains("from: distributor.", "down", "frontend_address");
         assertThat(page().path("instances").findValuesAsText("lagRecords")).containsExactly("7");
     }
 

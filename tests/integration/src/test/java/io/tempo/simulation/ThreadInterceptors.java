@@ -31,7 +31,6 @@ public final class ThreadInterceptors {
     private static final String WORKER = "io.tempo.backend.worker.BackendWorker";
     private static final String SPAN_LOG = "io.tempo.core.ingest.kafka.SpanLogThread";
     private static final String CONNECTION = "io.tempo.core.ingest.kafka.KafkaConnection";
-    private static final String OWNERS = "io.tempo.core.ingest.kafka.PartitionOwners";
     private static final String RECEIVER = "io.tempo.distributor.KafkaReceiver";
     private static final String TASK_QUEUE = "io.tempo.livestore.TaskQueue";
     private static final String PERIODIC = "io.tempo.core.tasks.PeriodicTask";
@@ -124,15 +123,14 @@ public final class ThreadInterceptors {
 
     @Intercepts(
             value = {"java.lang.Thread$Builder$OfPlatform", "java.lang.Thread$Builder$OfVirtual"},
-            in = {CONNECTION, OWNERS})
+            in = CONNECTION)
     public static Thread start(Thread.Builder builder, Runnable loop) {
         Thread thread = unstarted(builder, loop);
         thread.start();
         return thread;
     }
 
-    @Intercepts(value = "java.lang.Thread", in = OWNERS)
-    public static void join(Thread thread) {
+    private static void join(Thread thread) {
         ((Coroutine) thread).finish();
     }
 
@@ -180,18 +178,14 @@ public final class ThreadInterceptors {
         return awaitUninterruptibly(latch, Duration.ofNanos(unit.toNanos(most)));
     }
 
-    @Intercepts(
-            value = "java.util.concurrent.locks.ReentrantLock",
-            in = {CONNECTION, OWNERS})
+    @Intercepts(value = "java.util.concurrent.locks.ReentrantLock", in = CONNECTION)
     public static Condition newCondition(ReentrantLock lock) {
         Condition condition = lock.newCondition();
         LOCKS.put(condition, lock);
         return condition;
     }
 
-    @Intercepts(
-            value = "java.util.concurrent.locks.Condition",
-            in = {CONNECTION, OWNERS})
+    @Intercepts(value = "java.util.concurrent.locks.Condition", in = CONNECTION)
     @SuppressWarnings("LockNotBeforeTry") // as Condition does, it returns with the caller's lock
     public static long awaitNanos(Condition condition, long nanos) {
         long deadline = Simulation.active().nanoTime() + nanos;
