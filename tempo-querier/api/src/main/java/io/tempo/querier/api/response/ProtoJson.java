@@ -6,6 +6,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageOrBuilder;
 
+import io.opentelemetry.proto.common.v1.KeyValue;
 import io.tempo.core.tempopb.Sample;
 
 import java.util.Base64;
@@ -56,7 +57,19 @@ public final class ProtoJson {
     }
 
     private void message(MessageOrBuilder message) {
-        // Series are mostly samples, which take three times as long by their descriptor.
+        // Samples and labels are most of a response, and take several times as long by reflection.
+        if (message instanceof KeyValue label && isPlain(label)) {
+            JsonText.text(out.append("{\"key\":"), label.getKey());
+            if (label.getValue().hasStringValue()) {
+                out.append(",\"value\":{\"stringValue\":");
+                JsonText.text(out, label.getValue().getStringValue());
+            } else {
+                out.append(",\"value\":{\"doubleValue\":");
+                JsonText.number(out, label.getValue().getDoubleValue());
+            }
+            out.append("}}");
+            return;
+        }
         if (message instanceof Sample sample && sample.getTimestampMs() != 0) {
             out.append("{\"timestampMs\":\"").append(sample.getTimestampMs()).append('"');
             if (Double.doubleToRawLongBits(sample.getValue()) != 0) {
@@ -81,6 +94,12 @@ public final class ProtoJson {
             }
         }
         out.append('}');
+    }
+
+    private static boolean isPlain(KeyValue label) {
+        return !label.getKey().isEmpty()
+                && label.getKeyStrindex() == 0
+                && (label.getValue().hasStringValue() || label.getValue().hasDoubleValue());
     }
 
     private static boolean shown(MessageOrBuilder message, FieldDescriptor field) {

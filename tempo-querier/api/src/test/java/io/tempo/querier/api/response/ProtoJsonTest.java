@@ -117,6 +117,26 @@ class ProtoJsonTest {
     }
 
     @Test
+    void labelsAreWrittenLikeOtherMessages() {
+        for (String key : new String[] {"", "a<b"}) {
+            for (AnyValue.Builder value :
+                    new AnyValue.Builder[] {
+                        AnyValue.newBuilder(),
+                        AnyValue.newBuilder().setStringValue(""),
+                        AnyValue.newBuilder().setStringValue("\"x\"\n"),
+                        AnyValue.newBuilder().setDoubleValue(0),
+                        AnyValue.newBuilder().setDoubleValue(Double.NaN),
+                        AnyValue.newBuilder().setIntValue(7)
+                    }) {
+                KeyValue label = KeyValue.newBuilder().setKey(key).setValue(value).build();
+                String name = key.isEmpty() ? "" : "\"key\":\"a\\u003cb\",";
+                assertThat(ProtoJson.print(label))
+                        .isEqualTo("{" + name + "\"value\":" + value(value) + "}");
+            }
+        }
+    }
+
+    @Test
     void samplesShowTheirTimeFirstAndNoZero() {
         QueryRangeResponse response =
                 QueryRangeResponse.newBuilder()
