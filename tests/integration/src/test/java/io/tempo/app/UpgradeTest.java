@@ -131,9 +131,9 @@ final class UpgradeTest {
                         new Member("block-builder", "block-builder-0"),
                         new Member("live-store", "live-store-zone-a-0"),
                         new Member("live-store", "live-store-zone-b-0"),
+                        scheduler,
                         frontend,
                         distributor,
-                        scheduler,
                         new Member("backend-worker", "backend-worker")));
         String yaml =
                 """
