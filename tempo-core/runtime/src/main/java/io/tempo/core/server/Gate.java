@@ -315,12 +315,25 @@ public final class Gate implements DecoratingHttpServiceFunction {
         }
     }
 
-    /** A browser that is not signed in is refused all the time, so only senders are logged. */
+    /** Logs only senders and scrapers: a browser that is not signed in is refused all the time. */
     private HttpResponse refuseToken(
             Access access,
             ServiceRequestContext ctx,
             HttpRequest request,
             RequestException refusal) {
+        if (access == Access.METRICS && refusal.code() == Status.Code.UNAUTHENTICATED) {
+            String message =
+                    refusal.getMessage()
+                            + ". Metrics need the role read for all tenants, unless"
+                            + " auth.protect_metrics is false";
+            // Prometheus shows only the status of a failed scrape.
+            warnings.warn(
+                    "metrics",
+                    "refused a scrape from {}: {}",
+                    ctx.clientAddress().getHostAddress(),
+                    message);
+            return refuse(request, "token", unauthenticated(message));
+        }
         if (access == Access.WRITE) {
             warnings.warn(
                     "token",

@@ -268,7 +268,8 @@ class GateTest {
     void metricsNeedATokenOnlyIfTheyAreProtected(boolean isProtected) throws IOException {
         start("auth: {tokens_file: FILE, protect_metrics: %s}".formatted(isProtected));
 
-        assertThat(post(Access.METRICS)).startsWith(isProtected ? "401" : "200");
+        assertThat(post(Access.METRICS))
+                .matches(isProtected ? "(?s)401 .*role read.*auth.protect_metrics.*" : "200.*");
     }
 
     /** A sender drops its spans after a 401, and retries after a 503. */
