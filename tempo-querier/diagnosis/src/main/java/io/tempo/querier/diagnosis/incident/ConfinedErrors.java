@@ -56,7 +56,11 @@ final class ConfinedErrors {
         }
 
         double requests(int from, int to) {
-            return routes.stream().mapToDouble(route -> route.stored(from, to)).sum();
+            double sum = 0;
+            for (TimeSeries route : routes) {
+                sum += route.stored(from, to);
+            }
+            return sum;
         }
     }
 
@@ -78,8 +82,9 @@ final class ConfinedErrors {
         double bestScore = ErrorPools.SIGNIFICANT + 2 * Math.log(MAX_BOUNDS);
         List<Group> best = List.of();
         for (int from = pool.from(); from < pool.to(); from += stride) {
-            for (int to = pool.to(); to > from; to -= stride) {
-                List<Group> confined = confinedTo(from, to, groups);
+            List<Group> confined = groups;
+            for (int to = pool.to(); to > from && !confined.isEmpty(); to -= stride) {
+                confined = confinedTo(from, to, confined);
                 double share = all.stored(from, to) / all.stored(pool.from(), pool.to());
                 double score = 0;
                 for (int k = 0; k < confined.size(); k++) {

@@ -3,7 +3,6 @@ package io.tempo.querier.diagnosis.incident.series;
 import io.tempo.core.index.facts.RouteSeries;
 
 import java.util.Arrays;
-import java.util.Objects;
 
 /**
  * Counts of requests by time step and duration bucket, added up from stored time series and kept as
@@ -89,8 +88,11 @@ public final class TimeSeries {
         buckets = counts.buckets;
         width = FIELDS * (Long.bitCount(buckets) + 1);
         sums = new double[(counts.slotCount + 1) * width];
-        double[][] columns =
-                Arrays.stream(counts.totals).filter(Objects::nonNull).toArray(double[][]::new);
+        double[][] columns = new double[Long.bitCount(buckets)][];
+        long left = buckets;
+        for (int column = 0; left != 0; left &= left - 1) {
+            columns[column++] = counts.totals[Long.numberOfTrailingZeros(left)];
+        }
         // Most series are those of one rare error, and have data in few steps.
         char row = 0;
         for (int step = counts.firstStep; step <= counts.lastStep; step++) {
