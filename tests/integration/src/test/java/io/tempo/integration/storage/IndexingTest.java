@@ -51,6 +51,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -131,9 +132,56 @@ class IndexingTest {
         assertThat(filledCaches(process))
                 .contains("index", "frontend-search", "parquet-columns", "parquet-footer", "bloom");
 
-        redactAll(process);
+        redact(process, "{ }");
 
         assertThat(filledCaches(process)).isEmpty();
+    }
+
+    @Test
+    void theCachedRowsOfOneCustomerGoWithARedaction() throws Exception {
+        openStore("backend: local, local: {path: '" + folder.resolve("blocks") + "'}");
+        TestSpans spans = new TestSpans();
+        for (int trace = 1; trace <= 8000; trace++) {
+            spans.begin(trace, 1, 0).name("GET").attribute("customer", "c" + trace % 2000);
+            spans.attribute("order", "o" + trace);
+            spans.time(DAY.plusSeconds(trace).toEpochMilli() * 1_000_000, 1000).end();
+        }
+        write(spans.columns(), BlockVersion.VPARQUET5);
+        TempoProcess process = start("all", "");
+        Eventually.passes(
+                "the block has an index",
+                () ->
+                        assertThat(new IndexStore(store, 1 << 20).catalog(TENANT).entries())
+                                .isNotEmpty());
+        try (TempoClient client = new TempoClient(process.httpPort(), 0)) {
+            AtomicInteger shift = new AtomicInteger();
+            Eventually.passes(
+                    "a query finds the customer's rows in the cache",
+                    () -> {
+                        assertThat(orders(client, shift.incrementAndGet()))
+                                .containsOnly("o7", "o2007", "o4007", "o6007");
+                        assertThat(client.get("/metrics").body())
+                                .containsPattern("\"hit\",role=\"parquet-selected-rows\"} [1-9]");
+                    });
+
+            redact(process, "{ span.order = `o2007` }");
+
+            assertThat(filledCaches(process)).doesNotContain("parquet-columns");
+            assertThat(orders(client, 0)).containsOnly("o7", "o4007", "o6007");
+        }
+    }
+
+    /** The orders of one customer. Another {@code shift} avoids the cache of results. */
+    private static List<String> orders(TempoClient client, int shift) throws Exception {
+        String query =
+                "{ span.customer = `c7` && duration < %dms } | count_over_time() by (span.order)";
+        return client.json(
+                        "/api/metrics/query?start=%d&end=%d&q=%s"
+                                .formatted(
+                                        DAY.getEpochSecond(),
+                                        DAY.getEpochSecond() + 10_000,
+                                        TestTempo.encode(query.formatted(1 + shift))))
+                .findValuesAsText("stringValue");
     }
 
     @ParameterizedTest
@@ -165,7 +213,7 @@ class IndexingTest {
                 });
 
         if (cause.equals("redaction")) {
-            redactAll(scheduler);
+            redact(scheduler, "{ }");
         } else {
             opened.remove(scheduler);
             scheduler.close();
@@ -213,9 +261,9 @@ class IndexingTest {
         }
     }
 
-    private static void redactAll(TempoProcess process) {
+    private static void redact(TempoProcess process, String query) {
         String url = "--url=http://localhost:" + process.httpPort();
-        assertThat(Outcome.of("redact", "{ }", "--yes", url).code()).isZero();
+        assertThat(Outcome.of("redact", query, "--yes", url).code()).isZero();
         Eventually.passes(
                 "the redaction is done",
                 () -> assertThat(Outcome.of("redact", url).out()).contains("gone"));
@@ -276,8 +324,7 @@ class IndexingTest {
         return process;
     }
 
-    /** Three blocks of one day, each with ten traces; one has Tempo's previous format. */
-    private void writeBlocks(String keys) throws IOException {
+    private void openStore(String keys) throws IOException {
         storage = keys;
         store =
                 new BlockStore(
@@ -288,6 +335,11 @@ class IndexingTest {
                         1 << 20,
                         new ColumnCache(1 << 20));
         opened.push(store);
+    }
+
+    /** Three blocks of one day, each with ten traces; one has Tempo's previous format. */
+    private void writeBlocks(String keys) throws IOException {
+        openStore(keys);
         for (int block = 1; block <= 3; block++) {
             TestSpans spans = new TestSpans();
             long start = DAY.plus(Duration.ofHours(3L * block)).toEpochMilli() * 1_000_000;
@@ -295,14 +347,16 @@ class IndexingTest {
                 spans.begin(trace, 1, 0).name(trace == 15 ? "secret" : "GET");
                 spans.time(start + trace, 1000L * trace).end();
             }
-            BlockVersion version = block == 2 ? BlockVersion.VPARQUET4 : BlockVersion.VPARQUET5;
-            SpanColumns columns = spans.columns();
-            try (BlockWriter out =
-                    store.create(BlockSpec.of(UUID.randomUUID(), TENANT.value(), version))) {
-                out.add(new SortedTraces(columns, TraceLayout.of(columns)));
-                out.finish();
-                out.publish();
-            }
+            write(spans.columns(), block == 2 ? BlockVersion.VPARQUET4 : BlockVersion.VPARQUET5);
+        }
+    }
+
+    private void write(SpanColumns columns, BlockVersion version) throws IOException {
+        try (BlockWriter out =
+                store.create(BlockSpec.of(UUID.randomUUID(), TENANT.value(), version))) {
+            out.add(new SortedTraces(columns, TraceLayout.of(columns)));
+            out.finish();
+            out.publish();
         }
     }
 
