@@ -46,6 +46,7 @@ export function PinList() {
                   <td>{service && <Service name={service} />}</td>
                   <th scope="row">
                     <a href={linkTo({ p: 'trace', id: traceID })}>{visible(operation || traceID)}</a>
+                    {operation && <div class="hint pin-id">{traceID}</div>}
                   </th>
                   <td>{startUnixMs ? time(startUnixMs) : ''}</td>
                   <td class="pin-note">{visible(note ?? '')}</td>

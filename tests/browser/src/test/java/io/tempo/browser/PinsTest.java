@@ -53,8 +53,9 @@ class PinsTest {
 
             browser.click("header a", "Pins");
             browser.see("main tbody", NOTE);
-            assertThat(browser.rows("main tbody tr").getFirst())
-                    .contains("web", "GET /cart", "anonymous");
+            assertThat(browser.rows("main tbody tr").getFirst()).contains("web", "anonymous");
+            browser.see("main tbody a", "GET /cart");
+            browser.see("main tbody th", link.replaceAll(".*id=(\\w+).*", "$1"));
             assertThat(browser.count("main img")).isZero();
             browser.checkAccessibility();
             browser.size(390, 800);
@@ -70,6 +71,40 @@ class PinsTest {
             browser.see("main", "0 of 1,000 pins");
             browser.checkLogs("409");
         }
+    }
+
+    @Test
+    void longNotesLeaveRoomForTheTraceAndTheListUsesThePage(Browser browser, @TempDir Path folder)
+            throws Exception {
+        Shop shop = new Shop(1);
+        long start = (Instant.now().getEpochSecond() - 5) * 1_000_000_000;
+        shop.root("web", "GET /cart", start, 100).finish();
+        try (RunningTempo tempo = new RunningTempo(folder)) {
+            tempo.send(shop.request());
+            try (Browser.Visit _ = browser.visit(tempo.address("/ui/"))) {
+                browser.click("main a", "GET /cart");
+                for (int i = 0; i < 5; i++) {
+                    browser.click(".actions button", "Pin");
+                    browser.see("dialog.pinning", "Note");
+                    browser.run(
+                            "document.querySelector('.pinning input').value = 'INC-%d '.repeat(160)"
+                                    .formatted(i));
+                    browser.click("dialog.pinning .main", "Pin");
+                    browser.see(".heading:not(:has(dialog)) .pinned", "INC-" + i);
+                }
+                assertThat(height(browser, ".pinned")).isLessThan(100);
+                browser.checkAccessibility();
+
+                browser.click("header a", "Pins");
+                browser.see("main", "5 of 1,000 pins");
+                assertThat(height(browser, ".status-table"))
+                        .isGreaterThanOrEqualTo(height(browser, "main table"));
+            }
+        }
+    }
+
+    private static double height(Browser browser, String selector) {
+        return browser.see(selector, "").getSize().getHeight();
     }
 
     private static void pin(Browser browser) {
