@@ -17,6 +17,7 @@ import io.tempo.core.traceql.engine.SearchStats;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.JobResult;
 import io.tempo.querier.job.SpanFilter;
+import io.tempo.querier.job.SpanPage;
 import io.tempo.querier.job.Task;
 import io.tempo.querier.job.TraceLocation;
 import io.tempo.querier.job.TraceOutline;
@@ -54,7 +55,10 @@ final class TraceRun {
 
     /** Asks the sources of a job. */
     static JobResult of(
-            Task.OfTraces<?> task, JobResources job, ScanScheduler scheduler, Consumer<TraceRun> visits) {
+            Task.OfTraces<?> task,
+            JobResources job,
+            ScanScheduler scheduler,
+            Consumer<TraceRun> visits) {
         TraceRun run = new TraceRun(task, job, scheduler.traces());
         visits.accept(run);
         run.visitPostponed();
@@ -68,8 +72,7 @@ final class TraceRun {
         this.spans =
                 switch (task) {
                     case Task.FindTraces _, Task.ReadOutline _ -> new TraceCombiner(0);
-                    case Task.ReadTrace read ->
-                            new TraceCombiner(maxBytes(read), read.begin());
+                    case Task.ReadTrace read -> new TraceCombiner(maxBytes(read), read.begin());
                 };
     }
 
@@ -80,7 +83,8 @@ final class TraceRun {
 
     /** The position of the oldest span that is not in the answer. */
     private Optional<Span> next() {
-        return Stream.concat(skipped.stream(), spans.end().stream()).min(TraceCombiner.OLDEST_FIRST);
+        return Stream.concat(skipped.stream(), spans.end().stream())
+                .min(TraceCombiner.OLDEST_FIRST);
     }
 
     /** A message has something around the spans, such as what could not be read. */
@@ -149,8 +153,7 @@ final class TraceRun {
         Answer answer =
                 switch (task) {
                     case Task.FindTraces find -> new Answer.Places(places);
-                    case Task.ReadTrace read ->
-                            new Answer.Spans(spans.part(), next(), isFiltered);
+                    case Task.ReadTrace read -> new Answer.Spans(spans.part(), next(), isFiltered);
                     case Task.ReadOutline read -> {
                         outline.arrange(Integer.MAX_VALUE);
                         yield outline.from(
@@ -158,9 +161,7 @@ final class TraceRun {
                                 Math.min(read.maxBytes(), forSpans(job.maxAnswerBytes())));
                     }
                 };
-        return new JobResult(
-                answer,
-                unreadable.work(new SearchStats(), 0, began));
+        return new JobResult(answer, unreadable.work(new SearchStats(), 0, began));
     }
 
     /** Asks a source about a trace. */

@@ -82,7 +82,7 @@ final class RedactedPins {
         if (!verdicts.containsKey(ofTrace)) {
             TraceCombiner combiner = new TraceCombiner(0);
             for (Pin pin : ofTrace) {
-                pins.spans(pin).ifPresent(combiner::add);
+                combiner.add(TracesData.parseFrom(pins.otlp(pin).orElse(new byte[0])));
             }
             TracesData trace = combiner.copy();
             SpanTable table = new SpanTable(OtlpColumnAppender.columnsOf(trace.toByteArray()));

@@ -8,6 +8,7 @@ import io.tempo.core.columns.TraceLayout;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.jobs.SpanPlace;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.otlp.OtlpColumnAppender;
 import io.tempo.core.otlp.TraceCombiner;
 import io.tempo.core.otlp.TraceEncoder;
 import io.tempo.core.recent.BlockPart;
@@ -20,8 +21,8 @@ import io.tempo.querier.frontend.queue.JobQueue;
 import io.tempo.querier.job.Answer;
 import io.tempo.querier.job.PlannedJob;
 import io.tempo.querier.job.SpanFilter;
+import io.tempo.querier.job.SpanPage;
 import io.tempo.querier.job.Task;
-import io.tempo.querier.job.TraceColumns;
 import io.tempo.querier.job.TraceOutline;
 import io.tempo.querier.sources.Sources;
 
@@ -81,7 +82,9 @@ public final class TraceLookup {
         long expectedBytes = isPaged ? pageBytes : query.maxBytes();
         boolean isFiltered = read(session, query, expectedBytes, filter, spans, hold);
         Optional<TraceQuery> rest = Optional.empty();
-        if (spans.partial() && isPaged && (query.maxBytes() == 0 || spans.spanBytes() < query.maxBytes())) {
+        if (spans.partial()
+                && isPaged
+                && (query.maxBytes() == 0 || spans.spanBytes() < query.maxBytes())) {
             hold.accept(pageBytes);
             rest = spans.end().map(next -> query.from(next, spans.spanBytes()));
         }
@@ -104,12 +107,13 @@ public final class TraceLookup {
     }
 
     /**
-     * Reads the pins of a trace, one at a time, and notes those that cannot be read.
+     * Reads the pins of a trace, one at a time, and notes those that cannot be read. They come as
+     * columns, since each page reads them whole, and objects would take many times the memory.
      *
      * @param hold told the size of each before it is read; may refuse
      */
     private void readPins(
-            QuerySession session, TraceQuery query, LongConsumer hold, Consumer<TracesData> each) {
+            QuerySession session, TraceQuery query, LongConsumer hold, Consumer<SpanColumns> each) {
         if (query.where() != TraceQuery.Where.WITH_PINS) {
             return;
         }
@@ -124,7 +128,10 @@ public final class TraceLookup {
                 session.query().check();
                 hold.accept(pin.bytes());
                 try {
-                    pins.spans(pin).ifPresent(each);
+                    Optional<byte[]> otlp = pins.otlp(pin);
+                    if (otlp.isPresent()) {
+                        each.accept(OtlpColumnAppender.columnsOf(otlp.get()));
+                    }
                 } catch (IOException e) {
                     session.lacks("a pin cannot be read: " + FileFailure.describe(e));
                 }
@@ -177,11 +184,9 @@ public final class TraceLookup {
         readPins(
                 session,
                 query,
-                bytes -> session.hold(Math.min(Answer.Spans.memoryBytes(bytes), session.maxBytes())),
-                pinned -> {
-                    SpanColumns columns = TraceColumns.of(pinned);
-                    outline.add(columns, filter.matches(columns, () -> false));
-                });
+                bytes ->
+                        session.hold(Math.min(Answer.Spans.memoryBytes(bytes), session.maxBytes())),
+                columns -> outline.add(columns, filter.matches(columns, () -> false)));
         boolean isCut = outline.count() > 0 && outline.arrange(maxSpans);
         List<Rest<SpanPlace>> rest =
                 shards(session, query).stream()
@@ -230,13 +235,25 @@ public final class TraceLookup {
                 session,
                 query,
                 hold,
-                pinned -> {
-                    SpanColumns columns = TraceColumns.of(pinned);
+                columns -> {
                     TraceLayout layout = TraceLayout.of(columns);
                     int[] wanted = filter.toRead(columns, layout, () -> false);
                     isFiltered.compareAndSet(false, wanted.length < layout.spanCount);
-                    if (wanted.length > 0) {
-                        combiner.add(TraceEncoder.toTrace(columns, wanted, 0, wanted.length));
+                    Optional<Span> next = Optional.of(query.begin());
+                    while (next.isPresent() && combiner.takesFrom(next.get())) {
+                        SpanPage page =
+                                SpanPage.of(
+                                        columns,
+                                        wanted,
+                                        next.get(),
+                                        combiner.end(),
+                                        Math.max(MIN_ANSWER_BYTES, maxBytes));
+                        if (page.spans().length > 0) {
+                            combiner.add(
+                                    TraceEncoder.toTrace(
+                                            columns, page.spans(), 0, page.spans().length));
+                        }
+                        next = page.next();
                     }
                     hold.accept(combiner.bytes());
                 });

@@ -46,13 +46,14 @@ final class PinFormat {
         return readHead(key, CodedInputStream.newInstance(head)).without(CHECKSUM);
     }
 
-    static TracesData spans(String key, byte[] content) throws IOException {
+    /** Returns the content, once its checksum is verified. */
+    static byte[] checked(String key, byte[] content) throws IOException {
         CodedInputStream in = CodedInputStream.newInstance(content);
         if (readHead(key, in).path(CHECKSUM).asLong()
                 != checksum(content, in.getTotalBytesRead())) {
             throw new IOException(key + " is damaged: its checksum does not match");
         }
-        return TracesData.parseFrom(in);
+        return content;
     }
 
     private static ObjectNode readHead(String key, CodedInputStream in) throws IOException {

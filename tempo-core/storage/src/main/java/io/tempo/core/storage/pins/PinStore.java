@@ -163,11 +163,13 @@ public final class PinStore {
                 .anyMatch(found -> found.isCommitted() && found.id().equals(pin.id()));
     }
 
-    /** The spans of a pin, with their ids as they were sent; empty if it was deleted. */
-    public Optional<TracesData> spans(Pin pin) throws IOException {
+    /**
+     * The spans of a pin in protobuf, with their ids as they were sent; empty if it was deleted.
+     */
+    public Optional<byte[]> otlp(Pin pin) throws IOException {
         String key = pin.name() + SPANS;
         try {
-            return Optional.of(PinFormat.spans(key, objects.get(key)));
+            return Optional.of(PinFormat.checked(key, objects.get(key)));
         } catch (NoSuchObjectException deleted) {
             return Optional.empty();
         }

@@ -1,4 +1,4 @@
-package io.tempo.querier;
+package io.tempo.querier.job;
 
 import com.google.protobuf.ByteString;
 
@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
  */
 // The array is passed on and never compared.
 @SuppressWarnings("ArrayRecordComponent")
-record SpanPage(int[] spans, Optional<Span> next) {
+public record SpanPage(int[] spans, Optional<Span> next) {
 
     /** Encoded sizes without texts; the true ones are larger. */
     private static final int SPAN_BYTES = 30;
@@ -39,7 +39,7 @@ record SpanPage(int[] spans, Optional<Span> next) {
      *     out
      * @param maxBytes encoded
      */
-    static SpanPage of(
+    public static SpanPage of(
             SpanColumns columns, int[] spans, Span begin, Optional<Span> end, long maxBytes) {
         long beginStart = begin.getStartTimeUnixNano();
         long beginId = id(begin);
@@ -74,7 +74,7 @@ record SpanPage(int[] spans, Optional<Span> next) {
     }
 
     /** Whether all spans of the columns are more than one answer of this encoded size holds. */
-    static boolean exceeds(SpanColumns columns, long maxBytes) {
+    public static boolean exceeds(SpanColumns columns, long maxBytes) {
         return IntStream.range(0, columns.spanCount).mapToLong(s -> bytes(columns, s)).sum()
                 > maxBytes;
     }
