@@ -67,6 +67,9 @@ public final class Main {
         int processors = UsableProcessors.count();
         Properties properties = System.getProperties();
         properties.putIfAbsent("jdk.virtualThreadScheduler.parallelism", Integer.toString(processors));
+        properties.putIfAbsent(
+                "java.util.concurrent.ForkJoinPool.common.parallelism",
+                Integer.toString(Math.max(1, processors - 1)));
         properties.putIfAbsent("io.netty.availableProcessors", Integer.toString(processors));
         properties.putIfAbsent("com.linecorp.armeria.numCommonWorkers", Integer.toString(2 * processors));
     }

@@ -246,7 +246,9 @@ record JvmOptions(List<String> given, List<String> inherited) {
      */
     List<String> threadLimits(int processors, long heapMegabytes) {
         long usable = Math.max(4, heapMegabytes / 256);
-        return Stream.of("-XX:ParallelGCThreads=" + usable, "-XX:CICompilerCount=" + (3 + usable / 8))
+        // By itself, the JVM collects on five eighths of the processors beyond the first eight.
+        long collectors = Math.min(usable, 8 + (processors - 8) * 5 / 8);
+        return Stream.of("-XX:ParallelGCThreads=" + collectors, "-XX:CICompilerCount=" + (3 + usable / 8))
                 .filter(option -> usable < processors && !has(kindOf(option).replace("Parallel", ".*")))
                 .toList();
     }

@@ -75,6 +75,13 @@ final class JvmOptionsTest {
     }
 
     @Test
+    void aLimitNeverGivesTheCollectorMoreThreadsThanTheJvmWould() {
+        assertThat(given().threadLimits(128, 30 << 10)).contains("-XX:ParallelGCThreads=83");
+        assertThat(given().threadLimits(16, 3840)).contains("-XX:ParallelGCThreads=13");
+        assertThat(given().threadLimits(6, 1280)).contains("-XX:ParallelGCThreads=5");
+    }
+
+    @Test
     void aSmallHeapGetsACollectorThatReturnsMemory() {
         assertThat(given("-Xmx640m").withDefaults(SERVER))
                 .contains("-XX:+UseSerialGC", "-XX:NewSize=16m", "-XX:MaxNewSize=80m");
