@@ -16,6 +16,7 @@ public final class Confirmation {
      *
      * @throws ParameterException with the text {@code withoutTerminal}, if there is nobody to ask
      */
+    @SuppressWarnings("SystemConsoleNull") // since Java 25, it is null again without a terminal
     public static boolean ask(CommandLine command, String question, String withoutTerminal) {
         Console console = System.console();
         if (console == null || !console.isTerminal()) {

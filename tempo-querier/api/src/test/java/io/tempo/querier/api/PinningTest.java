@@ -41,7 +41,7 @@ final class PinningTest {
     void start() throws IOException {
         kit = new FrontendKit();
         LargeTraces.storeHalves(kit, 2, 4);
-        workers = new LocalWorkers(kit.queue, TestQueriers.of(kit.store)::run, 2, 2, 0);
+        workers = new LocalWorkers(kit.queue, TestQueriers.of(kit.store), 2, 2, 0);
         FaultyObjectStore objects = new FaultyObjectStore(kit.objects);
         objects.failWhen(
                 (operation, key) -> {

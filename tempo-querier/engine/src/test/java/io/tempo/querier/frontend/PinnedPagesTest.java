@@ -43,8 +43,7 @@ final class PinnedPagesTest {
                                 Long.MIN_VALUE,
                                 Long.MAX_VALUE,
                                 0));
-        try (LocalWorkers _ =
-                        new LocalWorkers(kit.queue, TestQueriers.of(kit.store)::run, 2, 2, 0);
+        try (LocalWorkers _ = new LocalWorkers(kit.queue, TestQueriers.of(kit.store), 2, 2, 0);
                 JobQueue _ = kit.queue) {
             for (; rest.isPresent(); pages++) {
                 TraceAnswer page =

@@ -174,13 +174,14 @@ class IndexingTest {
     /** The orders of one customer. Another {@code shift} avoids the cache of results. */
     private static List<String> orders(TempoClient client, int shift) throws Exception {
         String query =
-                "{ span.customer = `c7` && duration < %dms } | count_over_time() by (span.order)";
+                "{ span.customer = `c7` && duration < %dms } | count_over_time() by (span.order)"
+                        .formatted(1 + shift);
         return client.json(
                         "/api/metrics/query?start=%d&end=%d&q=%s"
                                 .formatted(
                                         DAY.getEpochSecond(),
                                         DAY.getEpochSecond() + 10_000,
-                                        TestTempo.encode(query.formatted(1 + shift))))
+                                        TestTempo.encode(query)))
                 .findValuesAsText("stringValue");
     }
 
