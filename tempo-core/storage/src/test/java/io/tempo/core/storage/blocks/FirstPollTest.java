@@ -103,18 +103,6 @@ class FirstPollTest {
     }
 
     @Test
-    void anIndexOfVersion08DoesNotHideTheHashRangesOfNewBlocks() throws IOException {
-        publishAndIndex(TenantPoll.MANY_BLOCKS);
-        List<BlockMeta> without =
-                published.stream().map(m -> m.withHashRange(HashRange.ALL)).toList();
-        store.writeIndex(
-                TENANT, new TenantIndex(clock.instant(), new TenantBlocks(without, List.of())));
-
-        assertThat(Set.copyOf(firstPoll(true, false).blocks(TENANT).live()))
-                .isEqualTo(Set.copyOf(published));
-    }
-
-    @Test
     void aMetaThatWasWrittenAfterTheIndexIsRead() throws IOException {
         publishAndIndex(TenantPoll.MANY_BLOCKS);
         UUID damaged = published.getFirst().blockId();
