@@ -154,6 +154,13 @@ public final class ThreadInterceptors {
         Coroutine.current().yieldFor(time);
     }
 
+    /** In real time, this pause would slow each tick, and let other threads add to its cost. */
+    @Intercepts(
+            value = "java.lang.Thread",
+            member = "sleep",
+            in = "io.tempo.core.ingest.kafka.PartitionOwners")
+    public static void skipPause(Duration time) {}
+
     /** A live-store that stops waits for its uploads to be retried. */
     @Intercepts(value = "java.lang.Thread", member = "sleep", in = "io.tempo.livestore.LiveStore")
     public static void advanceTime(Duration time) {
