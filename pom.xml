@@ -38,17 +38,15 @@
     <!-- With -Dtest and -am, most modules have no such test. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
 
-    <version.armeria>1.36.0</version.armeria>
-    <version.grpc>1.82.4</version.grpc>
-    <!-- The code generator and the tests' client, neither of which is in the jar. -->
-    <version.grpc-tools>1.82.2</version.grpc-tools>
+    <version.armeria>1.43.1</version.armeria>
+    <version.grpc>1.86.0</version.grpc>
     <version.protobuf>4.37.1</version.protobuf>
     <version.opentelemetry-proto>1.11.0-alpha</version.opentelemetry-proto>
     <version.opentelemetry>1.69.1</version.opentelemetry>
     <version.kafka>4.4.0</version.kafka>
-    <version.awssdk>2.59.7</version.awssdk>
+    <version.awssdk>2.61.10</version.awssdk>
     <version.msk-iam>2.4.0</version.msk-iam>
-    <version.google-storage>v1-rev20261107-2.9.2</version.google-storage>
+    <version.google-storage>v1-rev20261117-2.9.4</version.google-storage>
     <version.google-http>2.2.1</version.google-http>
     <version.google-auth>1.61.0</version.google-auth>
     <version.netty>4.2.22.Final</version.netty>
@@ -57,27 +55,28 @@
     <version.jackson>2.23.1</version.jackson>
     <version.snakeyaml-engine>3.2</version.snakeyaml-engine>
     <version.parquet>1.18.2</version.parquet>
-    <version.aircompressor>3.16</version.aircompressor>
-    <version.zstd-jni>1.6.0-2</version.zstd-jni>
+    <version.aircompressor>3.18</version.aircompressor>
+    <version.zstd-jni>1.6.0-3</version.zstd-jni>
     <version.re2j>1.9</version.re2j>
     <version.caffeine>3.3.1</version.caffeine>
-    <version.nimbus>10.11.1</version.nimbus>
+    <version.nimbus>10.11.2</version.nimbus>
     <version.slf4j>2.0.20</version.slf4j>
     <version.thrift>0.25.0</version.thrift>
     <version.brave>6.3.1</version.brave>
-    <version.zipkin>2.27.1</version.zipkin>
+    <version.zipkin>3.6.0</version.zipkin>
     <version.zipkin-reporter>3.5.3</version.zipkin-reporter>
     <version.jaeger-client>1.8.1</version.jaeger-client>
     <version.selenium>4.55.0</version.selenium>
-    <version.junit>5.14.5</version.junit>
+    <version.junit>6.1.3</version.junit>
     <version.assertj>3.27.7</version.assertj>
+    <!-- Later versions restrict their use, and print instructions for coding agents into the tests' output. -->
     <version.jqwik>1.9.3</version.jqwik>
     <version.archunit>1.5.1</version.archunit>
     <version.testcontainers>2.0.5</version.testcontainers>
-    <version.duckdb>1.5.6.0</version.duckdb>
-    <version.hardwood>1.0.1.Final</version.hardwood>
+    <version.duckdb>2.0.1.0</version.duckdb>
+    <version.hardwood>1.1.0.Final</version.hardwood>
     <version.jacoco>0.8.16</version.jacoco>
-    <version.snappy>1.1.10.12</version.snappy>
+    <version.snappy>1.1.10.13</version.snappy>
     <tempo.test.parallelism>2</tempo.test.parallelism>
     <!-- The optimizing compiler costs short tests more than it saves. tests/integration runs with it, like a server. -->
     <tempo.test.jvmArgs>-Xmx1500m -Xmn500m -XX:+UseSerialGC -XX:TieredStopAtLevel=1</tempo.test.jvmArgs>
@@ -122,12 +121,12 @@
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${version.junit}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-bom</artifactId><version>${version.opentelemetry}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>bom</artifactId><version>${version.awssdk}</version><type>pom</type><scope>import</scope></dependency>
-      <dependency><groupId>com.azure</groupId><artifactId>azure-storage-blob</artifactId><version>12.37.2</version></dependency>
-      <dependency><groupId>com.azure</groupId><artifactId>azure-identity</artifactId><version>1.19.0</version></dependency>
-      <dependency><groupId>com.azure</groupId><artifactId>azure-core</artifactId><version>1.61.0</version></dependency>
-      <dependency><groupId>com.azure</groupId><artifactId>azure-core-http-jdk-httpclient</artifactId><version>1.1.7</version></dependency>
-      <dependency><groupId>io.grpc</groupId><artifactId>grpc-okhttp</artifactId><version>${version.grpc-tools}</version></dependency>
-      <dependency><groupId>org.apache.httpcomponents.client5</groupId><artifactId>httpclient5</artifactId><version>5.6.5</version></dependency>
+      <dependency><groupId>com.azure</groupId><artifactId>azure-storage-blob</artifactId><version>12.37.3</version></dependency>
+      <dependency><groupId>com.azure</groupId><artifactId>azure-identity</artifactId><version>1.19.1</version></dependency>
+      <dependency><groupId>com.azure</groupId><artifactId>azure-core</artifactId><version>1.62.0</version></dependency>
+      <dependency><groupId>com.azure</groupId><artifactId>azure-core-http-jdk-httpclient</artifactId><version>1.4.0</version></dependency>
+      <dependency><groupId>io.grpc</groupId><artifactId>grpc-okhttp</artifactId><version>1.84.0</version></dependency>
+      <dependency><groupId>org.apache.httpcomponents.client5</groupId><artifactId>httpclient5</artifactId><version>5.7</version></dependency>
       <!-- gRPC would bring the build for Android. -->
       <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.8.0-jre</version></dependency>
       <dependency><groupId>com.google.jimfs</groupId><artifactId>jimfs</artifactId><version>1.3.2</version></dependency>
@@ -177,7 +176,7 @@
       <dependency><groupId>io.opentelemetry.proto</groupId><artifactId>opentelemetry-proto</artifactId><version>${version.opentelemetry-proto}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>${version.kafka}</version></dependency>
       <!-- Newer than the one that Kafka's clients bring. -->
-      <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>1.16.0</version></dependency>
+      <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>1.17.1</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>${version.kafka}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${version.micrometer}</version></dependency>
       <!-- Metrics are answered as text only; the other formats come with a protobuf library of their own. -->
@@ -250,32 +249,31 @@
     <pluginManagement>
       <plugins>
         <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version></plugin>
-        <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.5.6</version></plugin>
-        <plugin><artifactId>maven-failsafe-plugin</artifactId><version>3.5.6</version></plugin>
+        <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version></plugin>
+        <plugin><artifactId>maven-failsafe-plugin</artifactId><version>3.7.0</version></plugin>
         <plugin><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version></plugin>
         <plugin><artifactId>maven-shade-plugin</artifactId><version>3.6.2</version></plugin>
-        <plugin><artifactId>maven-resources-plugin</artifactId><version>3.4.0</version></plugin>
+        <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
         <plugin><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
-        <plugin><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><artifactId>maven-site-plugin</artifactId><version>3.21.0</version></plugin>
-        <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.9.0</version></plugin>
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.5.1</version></plugin>
+        <plugin><artifactId>maven-install-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><artifactId>maven-site-plugin</artifactId><version>3.22.0</version></plugin>
+        <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.8.1</version></plugin>
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <!-- The last version that runs on Maven 3.8, which Debian 12 and Ubuntu 24.04 have. -->
-          <version>3.10.3</version>
+          <version>5.1.14</version>
           <configuration>
-            <protocVersion>${version.protobuf}</protocVersion>
-            <binaryMavenPlugins>
-              <binaryMavenPlugin>
+            <protoc>${version.protobuf}</protoc>
+            <plugins>
+              <plugin kind="binary-maven">
                 <groupId>io.grpc</groupId>
                 <artifactId>protoc-gen-grpc-java</artifactId>
-                <version>${version.grpc-tools}</version>
+                <version>${version.grpc}</version>
                 <options>@generated=omit</options>
-              </binaryMavenPlugin>
-            </binaryMavenPlugins>
+              </plugin>
+            </plugins>
             <!-- Other modules import these files. -->
             <embedSourcesInClassOutputs>true</embedSourcesInClassOutputs>
           </configuration>
@@ -287,14 +285,18 @@
     </pluginManagement>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.2.0</version>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.8.0</version>
         <executions>
           <execution>
-            <id>jdk-25</id>
-            <goals><goal>select-jdk-toolchain</goal></goals>
-            <configuration><version>[25,)</version></configuration>
+            <id>tools</id>
+            <goals><goal>enforce</goal></goals>
+            <configuration>
+              <rules>
+                <requireJavaVersion><version>25</version><message>The build needs Java 25. ./build finds or downloads it.</message></requireJavaVersion>
+                <requireMavenVersion><version>3.10</version><message>The build needs Maven 3.10. ./build downloads it.</message></requireMavenVersion>
+              </rules>
+            </configuration>
           </execution>
         </executions>
       </plugin>
@@ -462,7 +464,7 @@
           </plugin>
           <plugin>
             <artifactId>maven-antrun-plugin</artifactId>
-            <version>3.1.0</version>
+            <version>3.2.0</version>
             <inherited>false</inherited>
             <dependencies>
               <dependency><groupId>org.jacoco</groupId><artifactId>org.jacoco.ant</artifactId><version>${version.jacoco}</version></dependency>

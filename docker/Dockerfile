@@ -2,7 +2,7 @@
 # The target and its configuration follow the image's name, JVM options are in JAVA_OPTS:
 #   docker run -e JAVA_OPTS=-Xmx2g tempo -target=querier -config.file=/etc/tempo/tempo.yaml
 
-FROM maven:3-eclipse-temurin-25 AS build
+FROM maven:3.10-eclipse-temurin-25 AS build
 WORKDIR /src
 COPY . .
 # The commit that -version prints: --build-arg REVISION=$(git rev-parse --short=8 HEAD)

@@ -18,13 +18,12 @@
     <lint>check</lint>
     <!-- A commit: only the new files that differ from it are checked -->
     <lint.since>all</lint.since>
-    <lint.java>java</lint.java>
   </properties>
 
   <dependencies>
     <!-- First, for its Guava. -->
-    <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>2.53.0</version></dependency>
-    <dependency><groupId>com.google.googlejavaformat</groupId><artifactId>google-java-format</artifactId><version>1.28.0</version></dependency>
+    <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>2.54.0</version></dependency>
+    <dependency><groupId>com.google.googlejavaformat</groupId><artifactId>google-java-format</artifactId><version>2.0.0</version></dependency>
   </dependencies>
 
   <build>
@@ -32,14 +31,13 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
-        <version>3.5.1</version>
         <executions>
           <execution>
             <id>new-files</id>
             <phase>verify</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
-              <executable>${lint.java}</executable>
+              <executable>${java.home}/bin/java</executable>
               <workingDirectory>${project.basedir}/..</workingDirectory>
               <arguments>
                 <argument>@${project.basedir}/java.options</argument>
@@ -55,13 +53,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <!-- Where Maven itself runs on a JDK 25, no toolchain is chosen, and the java on the PATH may be older. -->
-    <profile>
-      <id>own-jdk</id>
-      <activation><jdk>[25,)</jdk></activation>
-      <properties><lint.java>${java.home}/bin/java</lint.java></properties>
-    </profile>
-  </profiles>
 </project>

@@ -25,7 +25,7 @@
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-metricsgen</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-backend</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-ui</artifactId></dependency>
-    <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId><version>4.1.0</version></dependency>
+    <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId><version>4.4.1</version></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-jdk14</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>

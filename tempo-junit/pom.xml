@@ -54,7 +54,7 @@
       <!-- Installs this module into a repository under target/, and builds the example against it. -->
       <plugin>
         <artifactId>maven-invoker-plugin</artifactId>
-        <version>3.9.1</version>
+        <version>3.11.0</version>
         <configuration>
           <skipInstallation>${tempo.example.skip}</skipInstallation>
           <skipInvocation>${tempo.example.skip}</skipInvocation>

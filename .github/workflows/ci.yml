@@ -18,13 +18,15 @@ jobs:
       image: debian:bookworm
       options: --init --shm-size=4g
     steps:
-      - run: apt-get -q update && apt-get -q install -y --no-install-recommends ca-certificates curl git maven
+      - run: apt-get -q update && apt-get -q install -y --no-install-recommends ca-certificates curl git unzip
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the linter compares with the first release
       # The JDK of tests/integration/cost-budgets.txt. On any other, a change in allocation fails nothing.
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: '25.0.3', cache: maven}
+      - uses: actions/setup-node@v6
+        with: {node-version: 26}
       - uses: azure/setup-helm@v4
       - uses: actions/setup-go@v6
         with: {go-version: stable, cache: false}

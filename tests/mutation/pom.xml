@@ -19,7 +19,7 @@
         <mutation.classes/>
       </properties>
       <dependencies>
-        <dependency><groupId>org.pitest</groupId><artifactId>pitest-command-line</artifactId><version>1.30.2</version></dependency>
+        <dependency><groupId>org.pitest</groupId><artifactId>pitest-command-line</artifactId><version>1.31.0</version></dependency>
         <dependency><groupId>org.pitest</groupId><artifactId>pitest-junit5-plugin</artifactId><version>1.2.3</version></dependency>
         <!-- The modules of classes.txt, so that they are compiled first. -->
         <dependency><groupId>io.tempo</groupId><artifactId>integration-tests</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>

@@ -98,6 +98,16 @@ final class JdkSetupTest {
     }
 
     @Test
+    void anOlderMavenIsReplacedByTheWrapper() throws Exception {
+        jdk("jvm/25", 25);
+        script("mvnw", "echo \"wrapper $*\"");
+        script("bin/mvn", "echo 'Apache Maven 3.9.11'");
+        assertThat(run(0, "./build verify")).contains("Maven 3.10 is not", "wrapper verify");
+        script("bin/mvn", "echo 'Apache Maven 3.10.3'");
+        assertThat(run(0, "./build verify")).doesNotContain("wrapper");
+    }
+
+    @Test
     void takesTheOldestSufficientJdkUnlessOneIsNamed() throws Exception {
         String newer = jdk("jvm/a", 26);
         String older = jdk("jvm/b", 25);

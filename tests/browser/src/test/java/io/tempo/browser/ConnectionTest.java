@@ -155,6 +155,8 @@ class ConnectionTest {
         browser.see("h1", "Ready");
         gateway.hold(QUERIES);
         browser.click("nav a", "Errors");
+        // Without a free connection, the page could not load its code.
+        Eventually.until("the page has sent a query", () -> gateway.countOpen(QUERIES) > 0);
         browser.run(
                 """
                 for (let i = 0; i < 6; i++) fetch('../api/echo?' + i);

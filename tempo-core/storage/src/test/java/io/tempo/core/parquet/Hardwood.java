@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.hardwood.InputFile;
 import dev.hardwood.reader.ColumnReader;
+import dev.hardwood.reader.LayerKind;
 import dev.hardwood.reader.ParquetFileReader;
 
 import io.tempo.core.parquet.schema.Annotation;
@@ -15,54 +16,72 @@ import io.tempo.core.parquet.schema.SchemaNode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /** An independent reader: the entries of a leaf over all row groups, as text. */
 final class Hardwood {
 
-    private Hardwood() {}
+    private final Leaf leaf;
+    private final ColumnReader column;
+    private final List<String> entries = new ArrayList<>();
 
-    /** The same lines as {@link RandomColumns#entries}. */
-    static List<String> entries(byte[] file, ParquetSchema schema, Leaf leaf) throws IOException {
-        List<String> entries = new ArrayList<>();
-        int slot = innermostList(schema, leaf);
-        try (ParquetFileReader reader =
-                        ParquetFileReader.open(InputFile.of(ByteBuffer.wrap(file)));
-                ColumnReader column = reader.columnReader(leaf.ordinal())) {
-            while (column.nextBatch()) {
-                int[] repetition = column.getRepetitionLevels();
-                int[] definition = column.getDefinitionLevels();
-                int count = leaf.maxDefinition() == 0 ? column.getRecordCount() : definition.length;
-                int value = 0;
-                for (int i = 0; i < count; i++) {
-                    int r = leaf.maxRepetition() == 0 ? 0 : repetition[i];
-                    int d = leaf.maxDefinition() == 0 ? 0 : definition[i];
-                    boolean present = d == leaf.maxDefinition();
-                    entries.add(
-                            r + " " + d + " " + (present ? value(leaf, column, value) : "null"));
-                    value += d >= slot ? 1 : 0;
-                }
-            }
-        }
-        return entries;
-    }
+    /** Of the nodes on the leaf's path that have a definition level, by that level less one. */
+    private final List<Repetition> levels = new ArrayList<>();
 
-    /** The definition level from which on there is a place for a value, be it null. */
-    private static int innermostList(ParquetSchema schema, Leaf leaf) {
+    private Hardwood(ParquetSchema schema, Leaf leaf, ColumnReader column) {
+        this.leaf = leaf;
+        this.column = column;
         List<SchemaNode> siblings = schema.root().children();
-        int definition = 0;
-        int innermost = 0;
         for (String name : leaf.path().split("\\.")) {
             SchemaNode node =
                     siblings.stream().filter(n -> n.name().equals(name)).findFirst().orElseThrow();
-            definition += node.repetition() == Repetition.REQUIRED ? 0 : 1;
-            innermost = node.repetition() == Repetition.REPEATED ? definition : innermost;
+            if (node.repetition() != Repetition.REQUIRED) {
+                levels.add(node.repetition());
+            }
             siblings = node instanceof SchemaNode.Group group ? group.children() : List.of();
         }
-        return innermost;
     }
 
-    private static String value(Leaf leaf, ColumnReader column, int at) {
+    /** The same lines as {@link RandomColumns#entries}. */
+    static List<String> entries(byte[] file, ParquetSchema schema, Leaf leaf) throws IOException {
+        try (ParquetFileReader reader =
+                        ParquetFileReader.open(InputFile.of(ByteBuffer.wrap(file)));
+                ColumnReader column = reader.columnReader(leaf.ordinal())) {
+            Hardwood read = new Hardwood(schema, leaf, column);
+            while (column.nextBatch()) {
+                for (int row = 0; row < column.getRecordCount(); row++) {
+                    read.add(0, row, 0, 0);
+                }
+            }
+            return read.entries;
+        }
+    }
+
+    /** Turns an item of one of Hardwood's layers back into repetition and definition levels. */
+    private void add(int layer, int item, int repetition, int definition) {
+        boolean isLeaf = layer == column.getLayerCount();
+        if ((isLeaf ? column.getLeafValidity() : column.getLayerValidity(layer)).isNull(item)) {
+            entries.add(repetition + " " + definition + " null");
+        } else if (isLeaf) {
+            entries.add(repetition + " " + leaf.maxDefinition() + " " + value(item));
+        } else if (column.getLayerKind(layer) == LayerKind.STRUCT) {
+            add(layer + 1, item, repetition, definition + 1);
+        } else {
+            // One layer stands for an optional list and its repeated group.
+            int ofList = definition + (levels.get(definition) == Repetition.OPTIONAL ? 1 : 0);
+            int depth = Collections.frequency(levels.subList(0, ofList + 1), Repetition.REPEATED);
+            int[] offsets = column.getLayerOffsets(layer);
+            if (offsets[item] == offsets[item + 1]) {
+                entries.add(repetition + " " + ofList + " null");
+            }
+            for (int child = offsets[item]; child < offsets[item + 1]; child++) {
+                add(layer + 1, child, child == offsets[item] ? repetition : depth, ofList + 1);
+            }
+        }
+    }
+
+    private String value(int at) {
         return switch (leaf.type()) {
             case BOOLEAN -> column.getBooleans()[at] ? "1" : "0";
             case INT32 ->
@@ -71,12 +90,7 @@ final class Hardwood {
                             : Integer.toString(column.getInts()[at]);
             case INT64 -> Long.toString(column.getLongs()[at]);
             case DOUBLE -> Long.toString(Double.doubleToRawLongBits(column.getDoubles()[at]));
-            case BYTE_ARRAY ->
-                    new String(
-                            column.getBinaryValues(),
-                            column.getBinaryOffsets()[at],
-                            column.getBinaryOffsets()[at + 1] - column.getBinaryOffsets()[at],
-                            ISO_8859_1);
+            case BYTE_ARRAY -> new String(column.getBinaries()[at], ISO_8859_1);
         };
     }
 }
