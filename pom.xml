@@ -106,7 +106,7 @@
         <exclusions><exclusion><groupId>com.aayushatharva.brotli4j</groupId><artifactId>*</artifactId></exclusion></exclusions>
       </dependency>
       <dependency><groupId>com.aayushatharva.brotli4j</groupId><artifactId>service</artifactId><version>1.24.0</version></dependency>
-      <!-- With it, Netty reads every usual form of private key. -->
+      <!-- It reads every usual form of private key. -->
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>1.87</version></dependency>
       <!-- For JSON tempo-core/runtime has a class in place of protobuf-jackson, which generates code at each start. -->
       <dependency>

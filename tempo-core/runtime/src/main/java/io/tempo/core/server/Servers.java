@@ -1,9 +1,8 @@
 package io.tempo.core.server;
 
-import com.linecorp.armeria.common.Flags;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.SessionProtocol;
-import com.linecorp.armeria.common.util.TransportType;
+import com.linecorp.armeria.common.util.EventLoopGroups;
 import com.linecorp.armeria.server.RequestTimeoutException;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
@@ -12,14 +11,8 @@ import com.linecorp.armeria.server.ServiceConfig;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.IoHandlerFactory;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.epoll.EpollIoHandler;
-import io.netty.channel.kqueue.KQueueIoHandler;
-import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.netty.util.concurrent.Future;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,8 +25,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.TimeUnit;
 
 /** What all servers of the project have in common. */
 public final class Servers {
@@ -184,31 +175,12 @@ public final class Servers {
                 .join();
     }
 
-    /** The thread that accepts connections. */
+    /** The thread that accepts connections. By default it would stop only after two idle seconds. */
     private static EventLoopGroup acceptor(String name) {
-        ThreadFactory threads = new DefaultThreadFactory(name);
-        TransportType transport = Flags.transportType();
-        return switch (transport) {
-            case NIO -> new Acceptor(threads, NioIoHandler.newFactory());
-            case EPOLL -> new Acceptor(threads, EpollIoHandler.newFactory());
-            case KQUEUE -> new Acceptor(threads, KQueueIoHandler.newFactory());
-            case IO_URING -> transport.newEventLoopGroup(1, type -> threads);
-        };
-    }
-
-    /**
-     * Ends at once when told to: Netty's default is to wait for two seconds whether somebody gives
-     * it more to do.
-     */
-    private static final class Acceptor extends MultiThreadIoEventLoopGroup {
-
-        Acceptor(ThreadFactory threads, IoHandlerFactory transport) {
-            super(1, threads, transport);
-        }
-
-        @Override
-        public Future<?> shutdownGracefully() {
-            return shutdownGracefully(0, 1, TimeUnit.SECONDS);
-        }
+        return EventLoopGroups.builder()
+                .numThreads(1)
+                .threadFactory(new DefaultThreadFactory(name))
+                .gracefulShutdown(Duration.ZERO, Duration.ofSeconds(1))
+                .build();
     }
 }

@@ -4,8 +4,13 @@ import com.linecorp.armeria.common.TlsKeyPair;
 
 import io.tempo.core.files.FileFailure;
 
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.openssl.PEMKeyPair;
+import org.bouncycastle.openssl.PEMParser;
+
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -13,19 +18,11 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
-import java.security.PrivateKey;
-import java.security.PublicKey;
-import java.security.Signature;
-import java.security.SignatureException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
-import java.security.interfaces.RSAKey;
-import java.security.spec.MGF1ParameterSpec;
 import java.security.spec.PKCS8EncodedKeySpec;
-import java.security.spec.PSSParameterSpec;
 import java.util.List;
-import java.util.Objects;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -38,9 +35,6 @@ import java.util.stream.Collectors;
 public record PemSource(String name, String pem) {
 
     private static final long MAX_BYTES = 1 << 20;
-
-    private static final PSSParameterSpec ANY_PSS =
-            new PSSParameterSpec("SHA-256", "MGF1", MGF1ParameterSpec.SHA256, 32, 1);
 
     private static final Pattern CERTIFICATE =
             Pattern.compile("-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----");
@@ -97,48 +91,29 @@ public record PemSource(String name, String pem) {
      */
     public static TlsKeyPair identity(PemSource certificate, PemSource key) throws IOException {
         List<X509Certificate> chain = certificate.certificates();
-        PrivateKey parsed;
+        PKCS8EncodedKeySpec encoded = key.privateKey();
         try {
-            parsed = TlsKeyPair.of(stream(key.trimmed()), certificate.withoutKeys()).privateKey();
-        } catch (IllegalArgumentException | IllegalStateException e) {
-            throw new IOException(
-                    key.name + " is not a private key in PEM without a passphrase", e);
-        }
-        try {
-            return TlsKeyPair.of(matching(parsed, chain.getFirst().getPublicKey()), chain);
-        } catch (GeneralSecurityException e) {
+            // Java's TLS needs the key in Java's own classes.
+            String type = chain.getFirst().getPublicKey().getAlgorithm();
+            return TlsKeyPair.of(KeyFactory.getInstance(type).generatePrivate(encoded), chain);
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(key.name + " is not the key of " + certificate.name, e);
         }
     }
 
-    /**
-     * Returns a key in Java's own classes, which its TLS needs.
-     *
-     * @throws GeneralSecurityException unless the public key verifies its signature
-     */
-    private static PrivateKey matching(PrivateKey parsed, PublicKey known)
-            throws GeneralSecurityException {
-        String type = known.getAlgorithm();
-        PrivateKey key =
-                KeyFactory.getInstance(type)
-                        .generatePrivate(new PKCS8EncodedKeySpec(parsed.getEncoded()));
-        Signature signature =
-                Signature.getInstance(
-                        switch (type) {
-                            case "RSA", "DSA" -> "SHA256with" + type;
-                            case "EC" -> "SHA256withECDSA";
-                            default -> type;
-                        });
-        if (known instanceof RSAKey rsa && !type.equals("RSA")) {
-            signature.setParameter(Objects.requireNonNullElse(rsa.getParams(), ANY_PSS));
+    private PKCS8EncodedKeySpec privateKey() throws IOException {
+        String problem = name + " is not a private key in PEM without a passphrase";
+        try (PEMParser parser = new PEMParser(new StringReader(trimmed()))) {
+            for (Object block = parser.readObject(); block != null; block = parser.readObject()) {
+                Object content = block instanceof PEMKeyPair pair ? pair.getPrivateKeyInfo() : block;
+                if (content instanceof PrivateKeyInfo key) {
+                    return new PKCS8EncodedKeySpec(key.getEncoded());
+                }
+            }
+        } catch (IOException | IllegalArgumentException | IllegalStateException e) {
+            throw new IOException(problem, e);
         }
-        signature.initSign(key);
-        byte[] signed = signature.sign();
-        signature.initVerify(known);
-        if (!signature.verify(signed)) {
-            throw new SignatureException("the signature does not match");
-        }
-        return key;
+        throw new IOException(problem);
     }
 
     /**
@@ -166,7 +141,8 @@ public record PemSource(String name, String pem) {
     /** One file may have both the certificates and the key, which Java's parser refuses. */
     private ByteArrayInputStream withoutKeys() {
         List<String> blocks = CERTIFICATE.matcher(trimmed()).results().map(MatchResult::group).toList();
-        return stream(blocks.isEmpty() ? pem : String.join("\n", blocks));
+        String text = blocks.isEmpty() ? pem : String.join("\n", blocks);
+        return new ByteArrayInputStream(text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
     /** Editors and templates leave spaces around lines, and a byte order mark before the first. */
@@ -175,10 +151,6 @@ public record PemSource(String name, String pem) {
                 .lines()
                 .map(String::strip)
                 .collect(Collectors.joining("\n", "", "\n"));
-    }
-
-    private static ByteArrayInputStream stream(String text) {
-        return new ByteArrayInputStream(text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
     /** Without the content, which may be a private key. */

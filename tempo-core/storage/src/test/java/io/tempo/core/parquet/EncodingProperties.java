@@ -103,7 +103,7 @@ class EncodingProperties {
             for (int id : ids) {
                 encoder.writeInt(id);
             }
-            byte[] bytes = encoder.toBytes().toByteArray();
+            byte[] bytes = encoder.toBytes().toInputStream().readAllBytes();
             int[] decoded = new int[count];
             RleDecoder.decode(new ByteSource(bytes, 0, bytes.length), width, decoded, 0, count);
             assertThat(decoded).isEqualTo(ids);
@@ -239,7 +239,7 @@ class EncodingProperties {
             for (long number : numbers) {
                 writer.writeLong(number);
             }
-            byte[] bytes = writer.getBytes().toByteArray();
+            byte[] bytes = writer.getBytes().toInputStream().readAllBytes();
             long[] decoded = new long[count];
             DeltaDecoder.decodeLongs(new ByteSource(bytes, 0, bytes.length), decoded, 0, count);
             assertThat(decoded).isEqualTo(numbers);
@@ -284,7 +284,7 @@ class EncodingProperties {
             for (int i = 0; i < count; i++) {
                 writer.writeBytes(Binary.fromConstantByteArray(strings.get(i)));
             }
-            byte[] bytes = writer.getBytes().toByteArray();
+            byte[] bytes = writer.getBytes().toInputStream().readAllBytes();
             StringsBuilder decoded = new StringsBuilder(ByteStrings.EMPTY, count);
             decoded.deltaStrings(new ByteSource(bytes, 0, bytes.length), count);
             for (int i = 0; i < count; i++) {

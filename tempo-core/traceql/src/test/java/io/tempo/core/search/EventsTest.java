@@ -83,6 +83,7 @@ final class EventsTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = '#',
+            commentCharacter = '%',
             textBlock =
                     """
                     { name = `child` } # event:name # retry
@@ -148,6 +149,7 @@ final class EventsTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = '#',
+            commentCharacter = '%',
             textBlock =
                     """
                     { event.type = `IOError` } | select(event.attempt) # IOError 1

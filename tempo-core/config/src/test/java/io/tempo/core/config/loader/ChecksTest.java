@@ -84,8 +84,8 @@ class ChecksTest {
                         + " cache.caches[0]: role bloom is claimed twice",
                 "cache: {caches: [{roles: [none], redis: {endpoint: a}}]} | cache.caches[0].roles:"
                         + " expected one of",
-                "overrides: {defaults: {cost_attribution: {dimensions: {a: b-c}}}} | 'b-c' is not a"
-                        + " label",
+                "overrides: {defaults: {cost_attribution: {dimensions: {a: b-c}}}} | '''b-c'' is not a"
+                        + " label'",
                 "overrides: {defaults: {cost_attribution: {dimensions: {a: l, b: l}}}} | label l is"
                         + " used twice",
                 "ingest: {kafka: {sasl_username: u}} | ingest.kafka.sasl_username: expected both",
