@@ -52,7 +52,7 @@ final class ShopInBrowser implements ParameterResolver, BeforeAllCallback, After
     private static Shared shared(ExtensionContext context) {
         return context.getRoot()
                 .getStore(Namespace.GLOBAL)
-                .getOrComputeIfAbsent(Shared.class, key -> new Shared(), Shared.class);
+                .computeIfAbsent(Shared.class, key -> new Shared(), Shared.class);
     }
 
     /** Closed after the last test. */

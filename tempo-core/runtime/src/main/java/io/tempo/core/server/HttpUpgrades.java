@@ -11,7 +11,7 @@ import io.netty.channel.ChannelPipeline;
  * RFC 9113 lets servers do: the request is answered over HTTP/1.1. Who wants HTTP/2 without TLS
  * begins with it, as gRPC clients do.
  *
- * <p>Armeria 1.36 offers the upgrade and cannot be told not to. But now and then it then sends the
+ * <p>Armeria offers the upgrade and cannot be told not to. In version 1.36 it sometimes sent the
  * frames of the answer to such a request in the wrong order, or none: seen with curl and with
  * Java's own client on new connections.
  */

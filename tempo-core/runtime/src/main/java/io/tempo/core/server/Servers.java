@@ -1,5 +1,6 @@
 package io.tempo.core.server;
 
+import com.google.common.base.Throwables;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.SessionProtocol;
 import com.linecorp.armeria.common.util.EventLoopGroups;
@@ -147,7 +148,7 @@ public final class Servers {
                     "cannot listen at %s: %s"
                             .formatted(
                                     address(server.config().ports().getFirst().localAddress()),
-                                    reason(e.getCause())),
+                                    reason(Throwables.getRootCause(e))),
                     e.getCause());
         }
         return server.activePort().localAddress().getPort();
