@@ -287,10 +287,9 @@ final class Traffic {
                                 mistake.orElse("all are found")));
         Map<Integer, Integer> counts = counts(response.body());
         counts.entrySet()
-                .removeIf(
-                        count ->
-                                count.getValue() <= SPANS_PER_REQUEST
-                                        || !requests.get(count.getKey()).retried());
+                .removeIf(count ->
+                        count.getValue() <= SPANS_PER_REQUEST
+                                || !requests.get(count.getKey()).retried());
         log(
                 "%d requests were retried, of which %d count twice"
                         .formatted(

@@ -110,12 +110,11 @@ record MavenModule(Path folder) {
     private static String resolve(String text, Map<String, String> properties) {
         return REFERENCE
                 .matcher(text)
-                .replaceAll(
-                        reference ->
-                                Matcher.quoteReplacement(
-                                        Objects.requireNonNull(
-                                                properties.get(reference.group(1)),
-                                                "pom.xml does not define " + reference.group())));
+                .replaceAll(reference ->
+                        Matcher.quoteReplacement(
+                                Objects.requireNonNull(
+                                        properties.get(reference.group(1)),
+                                        "pom.xml does not define " + reference.group())));
     }
 
     /** The names and texts of the elements that an XPath selects. */

@@ -34,15 +34,14 @@ public final class Benchmarks {
         System.exit(
                 new CommandLine(new Benchmarks())
                         .setCaseInsensitiveEnumValuesAllowed(true)
-                        .setExecutionExceptionHandler(
-                                (failure, line, _) -> {
-                                    line.getErr()
-                                            .println(
-                                                    failure instanceof IOException
-                                                            ? failure.getMessage()
-                                                            : failure);
-                                    return 1;
-                                })
+                        .setExecutionExceptionHandler((failure, line, _) -> {
+                            line.getErr()
+                                    .println(
+                                            failure instanceof IOException
+                                                    ? failure.getMessage()
+                                                    : failure);
+                            return 1;
+                        })
                         .execute(arguments));
     }
 }

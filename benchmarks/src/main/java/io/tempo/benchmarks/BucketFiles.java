@@ -48,11 +48,10 @@ final class BucketFiles {
                 files(blocks).stream().filter(file -> file.getName().endsWith(".parquet")).toList();
         return data.stream().filter(BucketFiles::isReplaced).count() >= inputs
                 && data.stream()
-                        .allMatch(
-                                file ->
-                                        isReplaced(file)
-                                                || new File(file.getParent(), BlockStore.SPAN_INDEX)
-                                                        .exists());
+                        .allMatch(file ->
+                                isReplaced(file)
+                                        || new File(file.getParent(), BlockStore.SPAN_INDEX)
+                                                .exists());
     }
 
     /** The data files of the blocks that exist, and that no merge has replaced. */

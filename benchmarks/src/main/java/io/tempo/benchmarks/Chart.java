@@ -69,13 +69,12 @@ final class Chart implements Callable<Integer> {
         /** The geometric mean of the seconds that each has taken for them. */
         List<Double> means() {
             return Stream.of(first, second)
-                    .map(
-                            answers ->
-                                    answers.stream()
-                                            .filter(answer -> common().contains(answer.question()))
-                                            .mapToDouble(answer -> Math.log(answer.seconds()))
-                                            .average()
-                                            .orElse(Double.NaN))
+                    .map(answers ->
+                            answers.stream()
+                                    .filter(answer -> common().contains(answer.question()))
+                                    .mapToDouble(answer -> Math.log(answer.seconds()))
+                                    .average()
+                                    .orElse(Double.NaN))
                     .map(Math::exp)
                     .toList();
         }
@@ -212,11 +211,10 @@ final class Chart implements Callable<Integer> {
     private static String loadOf(ServerFigures first, ServerFigures second) {
         List<Long> rates =
                 Stream.of(first, second)
-                        .map(
-                                one ->
-                                        BigDecimal.valueOf(one.rate())
-                                                .round(new MathContext(2))
-                                                .longValue())
+                        .map(one ->
+                                BigDecimal.valueOf(one.rate())
+                                        .round(new MathContext(2))
+                                        .longValue())
                         .distinct()
                         .toList();
         return rates.size() == 1 ? ", at %s spans/s".formatted(number(rates.getFirst())) : "";

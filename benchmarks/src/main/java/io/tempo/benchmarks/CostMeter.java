@@ -50,18 +50,15 @@ final class CostMeter implements AutoCloseable {
     }
 
     private synchronized void sample() {
-        jvms.forEach(
-                (target, jvm) -> {
-                    String prefix = target.equals("all") ? "" : target + ": ";
-                    for (ProcessCost.ThreadTime thread : ProcessCost.threads(jvm)) {
-                        double before = secondsByThread.getOrDefault(thread.id(), 0.0);
-                        secondsByThread.put(thread.id(), thread.cpuSeconds());
-                        secondsByPool.merge(
-                                prefix + poolOf(thread.name()),
-                                thread.cpuSeconds() - before,
-                                Double::sum);
-                    }
-                });
+        jvms.forEach((target, jvm) -> {
+            String prefix = target.equals("all") ? "" : target + ": ";
+            for (ProcessCost.ThreadTime thread : ProcessCost.threads(jvm)) {
+                double before = secondsByThread.getOrDefault(thread.id(), 0.0);
+                secondsByThread.put(thread.id(), thread.cpuSeconds());
+                secondsByPool.merge(
+                        prefix + poolOf(thread.name()), thread.cpuSeconds() - before, Double::sum);
+            }
+        });
         megabytes.accept(jvms.values().stream().mapToLong(ProcessCost::residentMegabytes).sum());
     }
 

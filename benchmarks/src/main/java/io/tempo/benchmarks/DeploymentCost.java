@@ -28,13 +28,10 @@ record DeploymentCost(double seconds, long jobs, Map<String, Part> byProcess) {
         Map<String, Part> parts = new LinkedHashMap<>();
         deployment
                 .processes()
-                .forEach(
-                        (target, process) ->
-                                parts.put(
-                                        target,
-                                        new Part(
-                                                ProcessCost.cpuSeconds(process),
-                                                bucket.counts(target))));
+                .forEach((target, process) ->
+                        parts.put(
+                                target,
+                                new Part(ProcessCost.cpuSeconds(process), bucket.counts(target))));
         ServerApi frontend = deployment.api(deployment.frontend());
         long jobs = Math.round(frontend.metric("tempo_query_frontend_jobs_per_query_sum"));
         return new DeploymentCost(0, jobs, parts);
@@ -43,15 +40,12 @@ record DeploymentCost(double seconds, long jobs, Map<String, Part> byProcess) {
     /** The usage since an earlier moment, for work that took so many seconds. */
     DeploymentCost since(DeploymentCost before, double took) {
         Map<String, Part> parts = new LinkedHashMap<>();
-        byProcess.forEach(
-                (target, now) -> {
-                    Part then = before.byProcess.get(target);
-                    parts.put(
-                            target,
-                            new Part(
-                                    now.cpuSeconds - then.cpuSeconds,
-                                    now.bucket.since(then.bucket)));
-                });
+        byProcess.forEach((target, now) -> {
+            Part then = before.byProcess.get(target);
+            parts.put(
+                    target,
+                    new Part(now.cpuSeconds - then.cpuSeconds, now.bucket.since(then.bucket)));
+        });
         return new DeploymentCost(took, jobs - before.jobs, parts);
     }
 

@@ -84,11 +84,10 @@ final class FleetSender {
     /** As {@link #send(Iterator)}, in a thread of its own. */
     Future<?> start(Iterator<BusyFleet.Request> requests) {
         FutureTask<Void> sent =
-                new FutureTask<>(
-                        () -> {
-                            send(requests);
-                            return null;
-                        });
+                new FutureTask<>(() -> {
+                    send(requests);
+                    return null;
+                });
         Thread.ofPlatform().daemon().start(sent);
         return sent;
     }
@@ -107,16 +106,15 @@ final class FleetSender {
                         next.dueNanos() / 1_000_000 - System.currentTimeMillis());
                 connections.acquire();
                 pushes.add(
-                        threads.submit(
-                                () -> {
-                                    try {
-                                        push(next);
-                                    } finally {
-                                        pending.remove(next.dueNanos());
-                                        connections.release();
-                                    }
-                                    return null;
-                                }));
+                        threads.submit(() -> {
+                            try {
+                                push(next);
+                            } finally {
+                                pending.remove(next.dueNanos());
+                                connections.release();
+                            }
+                            return null;
+                        }));
             }
         }
         for (Future<?> push : pushes) {

@@ -158,12 +158,11 @@ final class HeadlessBrowser implements AutoCloseable {
                         .flatMap(name -> folders.stream().map(folder -> Path.of(folder, name)))
                         .filter(Files::isExecutable)
                         .findFirst();
-        return found.orElseThrow(
-                        () ->
-                                new IOException(
-                                        "the pages need "
-                                                + String.join(" or ", names)
-                                                + " on the path; or use --ask questions"))
+        return found.orElseThrow(() ->
+                        new IOException(
+                                "the pages need "
+                                        + String.join(" or ", names)
+                                        + " on the path; or use --ask questions"))
                 .toString();
     }
 
@@ -220,15 +219,14 @@ final class HeadlessBrowser implements AutoCloseable {
     private List<Exchange> await() throws IOException, InterruptedException {
         return run(AWAIT)
                 .valueStream()
-                .map(
-                        one ->
-                                new Exchange(
-                                        URI.create(one.path("uri").asText()),
-                                        one.path("began").asDouble() / 1000,
-                                        one.path("ended").asDouble() / 1000,
-                                        one.path("status").asInt(),
-                                        one.path("partial").asText(),
-                                        one.path("body").asText()))
+                .map(one ->
+                        new Exchange(
+                                URI.create(one.path("uri").asText()),
+                                one.path("began").asDouble() / 1000,
+                                one.path("ended").asDouble() / 1000,
+                                one.path("status").asInt(),
+                                one.path("partial").asText(),
+                                one.path("body").asText()))
                 .toList();
     }
 

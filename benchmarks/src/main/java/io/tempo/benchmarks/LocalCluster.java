@@ -285,14 +285,13 @@ final class LocalCluster implements AutoCloseable {
                 processes
                         .get(name)
                         .onExit()
-                        .thenAccept(
-                                ended ->
-                                        tell(
-                                                name,
-                                                "exited with code "
-                                                        + ended.exitValue()
-                                                        + ", see "
-                                                        + log(name)));
+                        .thenAccept(ended ->
+                                tell(
+                                        name,
+                                        "exited with code "
+                                                + ended.exitValue()
+                                                + ", see "
+                                                + log(name)));
     }
 
     private static boolean isOpen(int port) {

@@ -143,17 +143,14 @@ record MarketPages(
         if (showsRequests) {
             asked.stream()
                     .sorted(Comparator.comparingDouble(Exchange::ended))
-                    .forEach(
-                            one ->
-                                    System.out.printf(
-                                            "    %6.2f to %6.2f  %s%n",
-                                            one.began() - began,
-                                            one.ended() - began,
-                                            URLDecoder.decode(
-                                                    one.uri()
-                                                            .toString()
-                                                            .replaceFirst("^.*?//[^/]*", ""),
-                                                    StandardCharsets.UTF_8)));
+                    .forEach(one ->
+                            System.out.printf(
+                                    "    %6.2f to %6.2f  %s%n",
+                                    one.began() - began,
+                                    one.ended() - began,
+                                    URLDecoder.decode(
+                                            one.uri().toString().replaceFirst("^.*?//[^/]*", ""),
+                                            StandardCharsets.UTF_8)));
         }
         return faults;
     }

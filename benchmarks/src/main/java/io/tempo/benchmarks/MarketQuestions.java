@@ -234,11 +234,10 @@ final class MarketQuestions {
         double counted =
                 answer.path("series")
                         .valueStream()
-                        .filter(
-                                series ->
-                                        series.path("labels")
-                                                .findValuesAsText("stringValue")
-                                                .containsAll(List.of("selection", "500")))
+                        .filter(series ->
+                                series.path("labels")
+                                        .findValuesAsText("stringValue")
+                                        .containsAll(List.of("selection", "500")))
                         .mapToDouble(series -> series.path("value").asDouble())
                         .sum();
         expect("selected spans with status 500", failed, counted);
@@ -247,11 +246,9 @@ final class MarketQuestions {
     private Map<String, Double> merchantP90(long from, long to) {
         Map<String, Double> quantiles = new HashMap<>();
         truth.merchantDurations(from, to)
-                .forEach(
-                        (service, sorted) ->
-                                quantiles.put(
-                                        service,
-                                        sorted.get((int) Math.ceil(0.9 * sorted.size()) - 1)));
+                .forEach((service, sorted) ->
+                        quantiles.put(
+                                service, sorted.get((int) Math.ceil(0.9 * sorted.size()) - 1)));
         return quantiles;
     }
 

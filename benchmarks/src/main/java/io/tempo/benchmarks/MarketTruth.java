@@ -88,12 +88,11 @@ final class MarketTruth {
     synchronized Map<String, Double> sums(Sum sum, long start, long end) {
         Map<String, Double> found = new TreeMap<>();
         sums.getOrDefault(sum, Map.of())
-                .forEach(
-                        (label, seconds) -> {
-                            int from = Math.clamp(start + 1 - firstSecond, 0, seconds.length);
-                            int to = Math.clamp(end + 1 - firstSecond, from, seconds.length);
-                            found.put(label, Arrays.stream(seconds, from, to).sum());
-                        });
+                .forEach((label, seconds) -> {
+                    int from = Math.clamp(start + 1 - firstSecond, 0, seconds.length);
+                    int to = Math.clamp(end + 1 - firstSecond, from, seconds.length);
+                    found.put(label, Arrays.stream(seconds, from, to).sum());
+                });
         found.values().removeIf(value -> value == 0);
         return found;
     }

@@ -171,10 +171,9 @@ final class Marketplace {
         String table = service + "_" + method.toLowerCase(Locale.ROOT);
         List<String> statements =
                 IntStream.range(0, 40)
-                        .mapToObj(
-                                i ->
-                                        "SELECT id, state, amount_%d, updated_at FROM %s WHERE merchant_id = ? AND shard = ? ORDER BY updated_at DESC LIMIT ?"
-                                                .formatted(i, table))
+                        .mapToObj(i ->
+                                "SELECT id, state, amount_%d, updated_at FROM %s WHERE merchant_id = ? AND shard = ? ORDER BY updated_at DESC LIMIT ?"
+                                        .formatted(i, table))
                         .toList();
         return new Operation(service, method, statements, List.of(calls));
     }

@@ -250,25 +250,18 @@ final class PageCheck {
         double all = truth.total(sum, start, end);
         Map<String, Double> most = wide(sum);
         found.keySet().forEach(label -> most.putIfAbsent(label, 0.0));
-        most.forEach(
-                (label, high) -> {
-                    double value = found.getOrDefault(label, 0.0);
-                    double play = estimated.contains(label) ? ESTIMATE_SHARE * high + all / 100 : 0;
-                    require(
-                            value >= least.getOrDefault(label, 0.0) - play && value <= high + play,
-                            "%s %s: expected %.0f, got %.0f"
-                                    .formatted(
-                                            sum,
-                                            label,
-                                            sent.getFirst().getOrDefault(label, 0.0),
-                                            value));
-                    counts++;
-                    exact +=
-                            sent.stream().anyMatch(one -> one.getOrDefault(label, 0.0) == value)
-                                    ? 1
-                                    : 0;
-                    estimates += estimated.contains(label) ? 1 : 0;
-                });
+        most.forEach((label, high) -> {
+            double value = found.getOrDefault(label, 0.0);
+            double play = estimated.contains(label) ? ESTIMATE_SHARE * high + all / 100 : 0;
+            require(
+                    value >= least.getOrDefault(label, 0.0) - play && value <= high + play,
+                    "%s %s: expected %.0f, got %.0f"
+                            .formatted(
+                                    sum, label, sent.getFirst().getOrDefault(label, 0.0), value));
+            counts++;
+            exact += sent.stream().anyMatch(one -> one.getOrDefault(label, 0.0) == value) ? 1 : 0;
+            estimates += estimated.contains(label) ? 1 : 0;
+        });
     }
 
     /** What every answer for the range must have. In a backlog, the last entries are missing. */

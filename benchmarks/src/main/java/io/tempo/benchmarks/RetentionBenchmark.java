@@ -155,19 +155,18 @@ final class RetentionBenchmark implements Callable<Integer> {
                         cost -> cost.total(DeploymentCost.Part::cpuSeconds),
                         cost -> cost.total(part -> (double) part.bucket().reads()),
                         cost -> cost.total(part -> (double) part.bucket().bytes()));
-        run.costs.forEach(
-                (name, cost) -> {
-                    DeploymentCost other = baseline.costs.get(name);
-                    StringBuilder row = new StringBuilder("%-40s".formatted(name));
-                    for (ToDoubleFunction<DeploymentCost> figure : figures) {
-                        double own = figure.applyAsDouble(cost);
-                        row.append(
-                                other == null || own == 0
-                                        ? " %9s".formatted("-")
-                                        : " %9.1f".formatted(figure.applyAsDouble(other) / own));
-                    }
-                    System.out.println(row);
-                });
+        run.costs.forEach((name, cost) -> {
+            DeploymentCost other = baseline.costs.get(name);
+            StringBuilder row = new StringBuilder("%-40s".formatted(name));
+            for (ToDoubleFunction<DeploymentCost> figure : figures) {
+                double own = figure.applyAsDouble(cost);
+                row.append(
+                        other == null || own == 0
+                                ? " %9s".formatted("-")
+                                : " %9.1f".formatted(figure.applyAsDouble(other) / own));
+            }
+            System.out.println(row);
+        });
     }
 
     /** The measurements of one version. */

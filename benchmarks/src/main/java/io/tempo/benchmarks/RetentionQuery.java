@@ -61,16 +61,15 @@ record RetentionQuery(
         addCharts(history, data);
         addPages(history, data);
         for (String tenant : List.of(RetentionData.HISTORY, RetentionData.NO_HISTORY)) {
-            addRecent(
-                    (name, path, check) ->
-                            all.add(
-                                    new RetentionQuery(
-                                            "15 min, " + tenant + ": " + name,
-                                            tenant,
-                                            path,
-                                            RECENT_SECONDS,
-                                            false,
-                                            check)));
+            addRecent((name, path, check) ->
+                    all.add(
+                            new RetentionQuery(
+                                    "15 min, " + tenant + ": " + name,
+                                    tenant,
+                                    path,
+                                    RECENT_SECONDS,
+                                    false,
+                                    check)));
         }
         addLimited(history);
         return all;

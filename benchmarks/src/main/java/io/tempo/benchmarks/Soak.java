@@ -134,11 +134,10 @@ final class Soak implements Callable<Integer> {
         try {
             CompletionService<Void> ended = new ExecutorCompletionService<>(threads);
             for (SoakSender sender : senders) {
-                ended.submit(
-                        () -> {
-                            sender.run(begin, begin + nanos);
-                            return null;
-                        });
+                ended.submit(() -> {
+                    sender.run(begin, begin + nanos);
+                    return null;
+                });
             }
             System.out.println("minute  heap MB  caches MB  open files  CPU s");
             for (int running = senders.size(); running > 0; ) {

@@ -36,16 +36,15 @@ final class RelativePaths {
                 "overrides.user_configurable_overrides.client.local.path",
                 config.overrides().userConfigurableOverrides().client().local().path());
         List<String> lines = new ArrayList<>();
-        folders.forEach(
-                (key, path) -> {
-                    if (loaded.positions().containsKey(key)
-                            && !path.isAbsolute()
-                            && !path.toString().isEmpty()) {
-                        lines.add(
-                                "%s is relative to the working directory: %s is %s"
-                                        .formatted(key, path, path.toAbsolutePath().normalize()));
-                    }
-                });
+        folders.forEach((key, path) -> {
+            if (loaded.positions().containsKey(key)
+                    && !path.isAbsolute()
+                    && !path.toString().isEmpty()) {
+                lines.add(
+                        "%s is relative to the working directory: %s is %s"
+                                .formatted(key, path, path.toAbsolutePath().normalize()));
+            }
+        });
         return lines;
     }
 }

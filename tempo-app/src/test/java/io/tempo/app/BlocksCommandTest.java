@@ -186,10 +186,9 @@ class BlocksCommandTest {
         JsonNode json = Golden.parse(blocks("inspect", NEWER, "--json").out());
         assertThat(json.at("/rowGroups/0/traces").intValue()).isEqualTo(320);
         assertThat(json.get("columns"))
-                .anySatisfy(
-                        column ->
-                                assertThat(column.path("attribute").asText())
-                                        .isEqualTo("resource.k8s.pod.name"));
+                .anySatisfy(column ->
+                        assertThat(column.path("attribute").asText())
+                                .isEqualTo("resource.k8s.pod.name"));
     }
 
     @Test

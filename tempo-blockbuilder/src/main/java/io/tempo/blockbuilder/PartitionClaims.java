@@ -126,12 +126,11 @@ final class PartitionClaims {
                         .put("renewed", now.toEpochMilli())
                         .putArray("partitions");
         configured.forEach(own::add);
-        entries.forEachEntry(
-                (name, entry) ->
-                        claims.merge(
-                                name,
-                                new Claim(entry, now),
-                                (known, found) -> known.entry.equals(entry) ? known : found));
+        entries.forEachEntry((name, entry) ->
+                claims.merge(
+                        name,
+                        new Claim(entry, now),
+                        (known, found) -> known.entry.equals(entry) ? known : found));
         claims.values().removeIf(claim -> isLongAgo(claim.seenSince, now));
         objects.put(key, Json.MAPPER.writeValueAsBytes(entries.retain(claims.keySet())));
     }

@@ -123,10 +123,9 @@ class PartitionClaimsTest {
         PartitionClaims claims = start(0);
         run(A_WHILE, claims);
 
-        objects.failWhen(
-                (_, _) -> {
-                    throw new IOException("the bucket is down");
-                });
+        objects.failWhen((_, _) -> {
+            throw new IOException("the bucket is down");
+        });
 
         assertThat(run(STEP, claims)).containsExactly(List.of(0, 1, 2, 3));
     }

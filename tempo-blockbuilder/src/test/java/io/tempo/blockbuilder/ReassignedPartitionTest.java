@@ -107,16 +107,13 @@ final class ReassignedPartitionTest {
         kafka.advance(Duration.ofSeconds(20));
         BuilderSession second = join(log, "second");
         AtomicBoolean hasJoined = new AtomicBoolean();
-        kafka.beforeEachCall(
-                (_, method) -> {
-                    assertThat(kafka.clock().millis() - now)
-                            .as("simulated time")
-                            .isLessThan(3_600_000);
-                    if (method.equals("commitSync") && !hasJoined.getAndSet(true)) {
-                        assertThatCode(second::cycle).doesNotThrowAnyException();
-                        throw new RebalanceInProgressException();
-                    }
-                });
+        kafka.beforeEachCall((_, method) -> {
+            assertThat(kafka.clock().millis() - now).as("simulated time").isLessThan(3_600_000);
+            if (method.equals("commitSync") && !hasJoined.getAndSet(true)) {
+                assertThatCode(second::cycle).doesNotThrowAnyException();
+                throw new RebalanceInProgressException();
+            }
+        });
 
         for (int round = 0; round < 3; round++) {
             first.cycle();

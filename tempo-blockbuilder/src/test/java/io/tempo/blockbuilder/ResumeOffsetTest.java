@@ -193,12 +193,11 @@ final class ResumeOffsetTest {
     void aFailureIsClearedWhenKafkaEmptiesTheLog() throws Exception {
         storeAndDelete(1, 2);
         builder.commit(new OffsetAndMetadata(3));
-        builder.objects.failWhen(
-                (operation, _) -> {
-                    if (operation.equals("put")) {
-                        throw new IOException("no answer");
-                    }
-                });
+        builder.objects.failWhen((operation, _) -> {
+            if (operation.equals("put")) {
+                throw new IOException("no answer");
+            }
+        });
         builder.cycle();
         assertThat(builder.problem()).contains("no answer");
 
@@ -295,12 +294,11 @@ final class ResumeOffsetTest {
         storeAndDelete(3, 4);
         removeEpochs();
         kafka.losePower(flushed, /* losesCommits= */ false);
-        builder.objects.failWhen(
-                (operation, key) -> {
-                    if (operation.equals("put") && key.equals(PartitionCheckpoint.key(TOPIC, 0))) {
-                        throw new IOException("no answer");
-                    }
-                });
+        builder.objects.failWhen((operation, key) -> {
+            if (operation.equals("put") && key.equals(PartitionCheckpoint.key(TOPIC, 0))) {
+                throw new IOException("no answer");
+            }
+        });
         builder.cycle();
         assertThat(builder.problem()).contains("no answer");
 
@@ -464,12 +462,11 @@ final class ResumeOffsetTest {
         builder.write(1, 2);
         builder.run();
         // Offsets 0 and 1 are in a block, and 2 is a tick.
-        builder.objects.failWhen(
-                (_, key) -> {
-                    if (key.startsWith("acme/")) {
-                        throw new IOException("the bucket is down");
-                    }
-                });
+        builder.objects.failWhen((_, key) -> {
+            if (key.startsWith("acme/")) {
+                throw new IOException("the bucket is down");
+            }
+        });
         builder.write(3, 4, 5, 6);
         builder.cycle();
         kafka.damage("spans-0", BatchDamage.CUT, firstLost);

@@ -228,12 +228,11 @@ final class SectionCommitsTest {
         builder.beforeCallOf(
                 "commitSync",
                 () ->
-                        builder.objects.failWhen(
-                                (operation, key) -> {
-                                    if (key.equals(PartitionCheckpoint.key(TOPIC, 0))) {
-                                        throw new IOException("no answer to " + operation);
-                                    }
-                                }));
+                        builder.objects.failWhen((operation, key) -> {
+                            if (key.equals(PartitionCheckpoint.key(TOPIC, 0))) {
+                                throw new IOException("no answer to " + operation);
+                            }
+                        }));
         builder.run();
         assertThat(builder.committed().offset()).isEqualTo(2);
         assertThat(StoredSpans.flags(store)).hasSize(1);

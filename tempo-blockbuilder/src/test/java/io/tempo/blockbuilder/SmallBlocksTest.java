@@ -27,10 +27,8 @@ final class SmallBlocksTest {
         BlockPolicy policy = new BlockPolicy(0, 0, List.of(), shardSize);
         List<TenantSpans> tenants =
                 IntStream.range(0, 100)
-                        .mapToObj(
-                                i ->
-                                        new TenantSpans(
-                                                new TenantId("t" + i), policy, Optional.empty()))
+                        .mapToObj(i ->
+                                new TenantSpans(new TenantId("t" + i), policy, Optional.empty()))
                         .toList();
 
         assertThat(SmallBlocks.avoidablePerHour(tenants, Duration.ofMinutes(1), partitions))

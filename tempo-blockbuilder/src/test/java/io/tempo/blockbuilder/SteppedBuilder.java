@@ -62,11 +62,10 @@ final class SteppedBuilder {
     SteppedBuilder() throws Exception {
         log = SpanLogKit.topic(kafka, new NewTopic(TOPIC, 1, (short) 1), 1);
         objects = new FaultyObjectStore(store.objects());
-        kafka.beforeEachCall(
-                (_, method) -> {
-                    assertThat(++kafkaCalls).as("calls to Kafka").isLessThan(MAX_KAFKA_CALLS);
-                    happen(beforeKafkaCall.remove(method));
-                });
+        kafka.beforeEachCall((_, method) -> {
+            assertThat(++kafkaCalls).as("calls to Kafka").isLessThan(MAX_KAFKA_CALLS);
+            happen(beforeKafkaCall.remove(method));
+        });
     }
 
     private static void happen(Event event) {
@@ -87,23 +86,21 @@ final class SteppedBuilder {
     /** Lets something happen once, before the block-builder next writes an object of this name. */
     void beforeWriteOf(String name, Event event) {
         AtomicReference<Event> pending = new AtomicReference<>(event);
-        objects.failWhen(
-                (operation, key) -> {
-                    if (isWrite(operation) && key.endsWith(name)) {
-                        happen(pending.getAndSet(null));
-                    }
-                });
+        objects.failWhen((operation, key) -> {
+            if (isWrite(operation) && key.endsWith(name)) {
+                happen(pending.getAndSet(null));
+            }
+        });
     }
 
     /** Collects the keys that the block-builder writes from now on. */
     List<String> recordWrites() {
         List<String> keys = new CopyOnWriteArrayList<>();
-        objects.failWhen(
-                (operation, key) -> {
-                    if (isWrite(operation)) {
-                        keys.add(key);
-                    }
-                });
+        objects.failWhen((operation, key) -> {
+            if (isWrite(operation)) {
+                keys.add(key);
+            }
+        });
         return keys;
     }
 

@@ -60,14 +60,8 @@ final class HttpReceiver implements HttpService {
         this.formats = receiver.formats();
         this.inlets =
                 formats.stream()
-                        .map(
-                                f ->
-                                        new Inlet(
-                                                distributor,
-                                                receiver,
-                                                f.transport(),
-                                                f.wire(),
-                                                waiting))
+                        .map(f ->
+                                new Inlet(distributor, receiver, f.transport(), f.wire(), waiting))
                         .toList();
         this.budget = budget;
         this.workers = workers;
@@ -105,11 +99,10 @@ final class HttpReceiver implements HttpService {
                 read(ctx, request)
                         .thenApplyAsync(body -> ingest(ctx, request, body, inlet), workers)
                         .thenApply(receipt -> warns ? receipt : receipt.withoutWarning())
-                        .handle(
-                                (receipt, failure) ->
-                                        failure == null
-                                                ? respond(format.accepted(receipt), null)
-                                                : refuse(refusal(failure, inlet, isPush), format)));
+                        .handle((receipt, failure) ->
+                                failure == null
+                                        ? respond(format.accepted(receipt), null)
+                                        : refuse(refusal(failure, inlet, isPush), format)));
     }
 
     private RequestException refusal(Throwable failure, Inlet inlet, boolean isPush) {

@@ -157,16 +157,15 @@ final class KafkaBacklog {
                 round.put(tenant, begin(tenant, queue));
                 records += round.get(tenant).size();
             }
-            round.forEach(
-                    (tenant, attempts) -> {
-                        Queue queue = queues.get(tenant);
-                        boolean allStored = finish(queue, attempts);
-                        if (queue.entries.isEmpty()) {
-                            queues.remove(tenant);
-                        } else if (allStored) {
-                            turns.addLast(tenant);
-                        }
-                    });
+            round.forEach((tenant, attempts) -> {
+                Queue queue = queues.get(tenant);
+                boolean allStored = finish(queue, attempts);
+                if (queue.entries.isEmpty()) {
+                    queues.remove(tenant);
+                } else if (allStored) {
+                    turns.addLast(tenant);
+                }
+            });
         }
     }
 

@@ -253,14 +253,13 @@ final class KafkaReceiver implements AutoCloseable {
             checkContact(!records.isEmpty());
             offsets.forEach(this::takeTurns);
             Set<TopicPartition> paused = new HashSet<>();
-            offsets.forEach(
-                    (partition, positions) -> {
-                        if (backlog.isFull()
-                                || positions.isFull()
-                                || (tenants.isSingle() && positions.anyQueued())) {
-                            paused.add(partition);
-                        }
-                    });
+            offsets.forEach((partition, positions) -> {
+                if (backlog.isFull()
+                        || positions.isFull()
+                        || (tenants.isSingle() && positions.anyQueued())) {
+                    paused.add(partition);
+                }
+            });
             consumer.pause(paused);
             consumer.resume(Sets.difference(consumer.paused(), paused));
         }
@@ -492,13 +491,12 @@ final class KafkaReceiver implements AutoCloseable {
          */
         private void commit(Set<TopicPartition> fetched) {
             Map<TopicPartition, OffsetAndMetadata> changed = new HashMap<>();
-            offsets.forEach(
-                    (partition, positions) -> {
-                        OffsetAndMetadata offset = positions.toCommit();
-                        if (!offset.equals(committed.get(partition))) {
-                            changed.put(partition, offset);
-                        }
-                    });
+            offsets.forEach((partition, positions) -> {
+                OffsetAndMetadata offset = positions.toCommit();
+                if (!offset.equals(committed.get(partition))) {
+                    changed.put(partition, offset);
+                }
+            });
             if (changed.isEmpty()) {
                 return;
             }

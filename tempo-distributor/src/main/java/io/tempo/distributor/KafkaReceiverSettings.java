@@ -57,10 +57,8 @@ final class KafkaReceiverSettings {
         String prefix = key + (auth.sasl().isPresent() ? ".auth.sasl." : ".auth.plain_text.");
         return auth.sasl()
                 .or(auth::plainText)
-                .map(
-                        s ->
-                                KafkaClientSettings.sasl(
-                                        prefix, s.mechanism(), s.username(), s.password()))
+                .map(s ->
+                        KafkaClientSettings.sasl(prefix, s.mechanism(), s.username(), s.password()))
                 .orElse(Map.of());
     }
 

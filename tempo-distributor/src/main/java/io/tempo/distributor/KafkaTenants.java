@@ -100,11 +100,10 @@ final class KafkaTenants {
      */
     TenantId of(String header) {
         if (use == HeaderUse.IGNORED || header.isEmpty()) {
-            return configured.orElseThrow(
-                    () ->
-                            new IllegalArgumentException(
-                                    "it has no header %s, and %s.tenant is not set"
-                                            .formatted(HEADER, key)));
+            return configured.orElseThrow(() ->
+                    new IllegalArgumentException(
+                            "it has no header %s, and %s.tenant is not set"
+                                    .formatted(HEADER, key)));
         }
         TenantId tenant = TenantId.parse(header);
         if (use == HeaderUse.MUST_AGREE && !configured.equals(Optional.of(tenant))) {

@@ -103,11 +103,9 @@ final class KafkaTopics {
      */
     List<String> missing(List<String> existing) {
         return topics.stream()
-                .filter(
-                        topic ->
-                                existing.stream()
-                                        .noneMatch(
-                                                Pattern.compile(regex(topic)).asMatchPredicate()))
+                .filter(topic ->
+                        existing.stream()
+                                .noneMatch(Pattern.compile(regex(topic)).asMatchPredicate()))
                 .toList();
     }
 

@@ -176,38 +176,18 @@ sealed interface ReceiverSpec {
         jaeger.grpc().ifPresent(grpc -> all.add(new Grpc(prefix + "grpc", grpc, method, request)));
         List<HttpFormat> batch =
                 List.of("application/x-thrift", "application/vnd.apache.thrift.binary").stream()
-                        .map(
-                                type ->
-                                        new HttpFormat(
-                                                "collector_http", type, http(JaegerThrift.BATCH)))
+                        .map(type ->
+                                new HttpFormat("collector_http", type, http(JaegerThrift.BATCH)))
                         .toList();
         jaeger.thriftHttp()
-                .ifPresent(
-                        http ->
-                                all.add(
-                                        new Http(
-                                                prefix + "thrift_http",
-                                                http,
-                                                "/api/traces",
-                                                batch)));
+                .ifPresent(http ->
+                        all.add(new Http(prefix + "thrift_http", http, "/api/traces", batch)));
         jaeger.thriftCompact()
-                .ifPresent(
-                        udp ->
-                                all.add(
-                                        udp(
-                                                prefix,
-                                                "thrift_compact",
-                                                udp,
-                                                JaegerThrift.COMPACT_DATAGRAM)));
+                .ifPresent(udp ->
+                        all.add(udp(prefix, "thrift_compact", udp, JaegerThrift.COMPACT_DATAGRAM)));
         jaeger.thriftBinary()
-                .ifPresent(
-                        udp ->
-                                all.add(
-                                        udp(
-                                                prefix,
-                                                "thrift_binary",
-                                                udp,
-                                                JaegerThrift.BINARY_DATAGRAM)));
+                .ifPresent(udp ->
+                        all.add(udp(prefix, "thrift_binary", udp, JaegerThrift.BINARY_DATAGRAM)));
     }
 
     private static ReceiverSpec udp(

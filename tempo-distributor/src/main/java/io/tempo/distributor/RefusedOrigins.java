@@ -46,12 +46,11 @@ final class RefusedOrigins {
                 return next.serve(ctx, request);
             }
             return next.serve(ctx, request)
-                    .peekHeaders(
-                            answer -> {
-                                if (refusesOrigin(request.method(), answer)) {
-                                    add(origin, setting);
-                                }
-                            });
+                    .peekHeaders(answer -> {
+                        if (refusesOrigin(request.method(), answer)) {
+                            add(origin, setting);
+                        }
+                    });
         };
     }
 
@@ -88,13 +87,12 @@ final class RefusedOrigins {
         ArrayNode list = JsonNodeFactory.instance.arrayNode();
         synchronized (refused) {
             refused.reversed()
-                    .forEach(
-                            (source, refusals) ->
-                                    list.addObject()
-                                            .put("origin", source.origin())
-                                            .put("setting", source.setting())
-                                            .put("requests", refusals.requests())
-                                            .put("lastRefused", refusals.last().toString()));
+                    .forEach((source, refusals) ->
+                            list.addObject()
+                                    .put("origin", source.origin())
+                                    .put("setting", source.setting())
+                                    .put("requests", refusals.requests())
+                                    .put("lastRefused", refusals.last().toString()));
         }
         return list;
     }

@@ -193,13 +193,12 @@ final class ServiceSpanCounts {
             Map<Service, ServiceTotals.Counts> all = new HashMap<>();
             services.asMap().forEach((service, of) -> all.put(service, of.totals()));
             Map<String, ServiceTotals.Tenant> byTenant = new HashMap<>();
-            tenants.forEach(
-                    (tenant, of) ->
-                            byTenant.put(
-                                    tenant.value(),
-                                    new ServiceTotals.Tenant(
-                                            of.totals(),
-                                            of.lastRefusal == null ? "" : of.lastRefusal.message)));
+            tenants.forEach((tenant, of) ->
+                    byTenant.put(
+                            tenant.value(),
+                            new ServiceTotals.Tenant(
+                                    of.totals(),
+                                    of.lastRefusal == null ? "" : of.lastRefusal.message)));
             lastTotals = new ServiceTotals(spans, refused, Map.copyOf(byTenant), Map.copyOf(all));
         }
         return lastTotals;
@@ -213,13 +212,12 @@ final class ServiceSpanCounts {
                 .sorted(
                         Map.Entry.comparingByKey(
                                 Comparator.comparing(Service::tenant).thenComparing(Service::name)))
-                .forEach(
-                        entry ->
-                                entry.getValue()
-                                        .writeTo(
-                                                list.addObject()
-                                                        .put("tenant", entry.getKey().tenant())
-                                                        .put("service", entry.getKey().name())));
+                .forEach(entry ->
+                        entry.getValue()
+                                .writeTo(
+                                        list.addObject()
+                                                .put("tenant", entry.getKey().tenant())
+                                                .put("service", entry.getKey().name())));
         return json;
     }
 }

@@ -83,20 +83,19 @@ final class SpanDebugging {
             IntStream spans) {
         SpanFields span = new SpanFields(NO_KEYS);
         span.begin(batch);
-        spans.forEach(
-                s -> {
-                    span.read(s);
-                    if (options.filterByStatusError() && span.statusCode != STATUS_ERROR) {
-                        return;
-                    }
-                    log.info(
-                            "{}: tenant={} traceid={} spanid={}{}",
-                            event,
-                            tenant,
-                            batch.traceId(s).toHex(),
-                            HexFormat.of().toHexDigits(span.id),
-                            options.includeAllAttributes() ? " otlp=" + json(batch, s) : "");
-                });
+        spans.forEach(s -> {
+            span.read(s);
+            if (options.filterByStatusError() && span.statusCode != STATUS_ERROR) {
+                return;
+            }
+            log.info(
+                    "{}: tenant={} traceid={} spanid={}{}",
+                    event,
+                    tenant,
+                    batch.traceId(s).toHex(),
+                    HexFormat.of().toHexDigits(span.id),
+                    options.includeAllAttributes() ? " otlp=" + json(batch, s) : "");
+        });
     }
 
     private static String json(SpanBatch batch, int span) {

@@ -99,13 +99,12 @@ record TenantCommit(long next, Optional<Integer> leaderEpoch, SortedMap<Integer,
     TenantCommit truncate(OffsetAndMetadata intact) {
         long end = intact.offset();
         SortedMap<Integer, Waiting> before = new TreeMap<>();
-        waiting.forEach(
-                (stream, some) -> {
-                    if (some.first < end) {
-                        List<Long> stored = some.stored.stream().filter(o -> o < end).toList();
-                        before.put(stream, new Waiting(some.first, stored));
-                    }
-                });
+        waiting.forEach((stream, some) -> {
+            if (some.first < end) {
+                List<Long> stored = some.stored.stream().filter(o -> o < end).toList();
+                before.put(stream, new Waiting(some.first, stored));
+            }
+        });
         return new TenantCommit(Math.min(next, end), intact.leaderEpoch(), before);
     }
 

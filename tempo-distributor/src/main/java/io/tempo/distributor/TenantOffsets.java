@@ -182,14 +182,13 @@ final class TenantOffsets {
         lastTold = commit.position();
         base = commit.offset();
         commit.waiting()
-                .forEach(
-                        (id, waiting) -> {
-                            Stream stream = new Stream(id);
-                            stream.behind = waiting.first();
-                            stream.stored.addAll(waiting.stored());
-                            streams.put(id, stream);
-                            stream.settle();
-                        });
+                .forEach((id, waiting) -> {
+                    Stream stream = new Stream(id);
+                    stream.behind = waiting.first();
+                    stream.stored.addAll(waiting.stored());
+                    streams.put(id, stream);
+                    stream.settle();
+                });
     }
 
     /** The most metadata that so many streams take if records before {@code end} are read. */

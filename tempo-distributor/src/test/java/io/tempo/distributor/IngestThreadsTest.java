@@ -13,11 +13,10 @@ final class IngestThreadsTest {
         CompletableFuture<Thread> first = new CompletableFuture<>();
         CompletableFuture<Thread> second = new CompletableFuture<>();
         try (IngestThreads threads = new IngestThreads(1)) {
-            threads.execute(
-                    () -> {
-                        second.join();
-                        first.complete(Thread.currentThread());
-                    });
+            threads.execute(() -> {
+                second.join();
+                first.complete(Thread.currentThread());
+            });
             threads.execute(() -> second.complete(Thread.currentThread()));
         }
 

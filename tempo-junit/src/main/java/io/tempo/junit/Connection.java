@@ -123,21 +123,20 @@ final class Connection {
     synchronized Map<String, Set<String>> spanIds() {
         Map<String, Set<String>> ids = new HashMap<>();
         search("{ }")
-                .forEach(
-                        (traceId, found) -> {
-                            long count = found.spanCount();
-                            Seen trace = seen.get(traceId);
-                            if (trace == null || trace.count() != count) {
-                                trace =
-                                        new Seen(
-                                                count,
-                                                spans(traceId).stream()
-                                                        .map(Span::id)
-                                                        .collect(Collectors.toSet()));
-                                seen.put(traceId, trace);
-                            }
-                            ids.put(traceId, trace.spanIds());
-                        });
+                .forEach((traceId, found) -> {
+                    long count = found.spanCount();
+                    Seen trace = seen.get(traceId);
+                    if (trace == null || trace.count() != count) {
+                        trace =
+                                new Seen(
+                                        count,
+                                        spans(traceId).stream()
+                                                .map(Span::id)
+                                                .collect(Collectors.toSet()));
+                        seen.put(traceId, trace);
+                    }
+                    ids.put(traceId, trace.spanIds());
+                });
         seen.keySet().retainAll(ids.keySet());
         return ids;
     }

@@ -42,14 +42,13 @@ final class FoundValues {
         }
         return missingKey(condition)
                 .map(MissingKey::toString)
-                .or(
-                        () ->
-                                Optional.of(
-                                        found(
-                                                attributes(attribute.group(1))
-                                                        .map(all -> all.get(key(attribute)))
-                                                        .filter(Objects::nonNull)
-                                                        .map(FoundValues::literal))));
+                .or(() ->
+                        Optional.of(
+                                found(
+                                        attributes(attribute.group(1))
+                                                .map(all -> all.get(key(attribute)))
+                                                .filter(Objects::nonNull)
+                                                .map(FoundValues::literal))));
     }
 
     /**
@@ -95,15 +94,13 @@ final class FoundValues {
 
     private Stream<Map<String, Object>> attributes(String scope) {
         return spans.stream()
-                .flatMap(
-                        span ->
-                                switch (scope) {
-                                    case "span" -> Stream.of(span.attributes());
-                                    case "resource" -> Stream.of(span.resource());
-                                    case "event" ->
-                                            span.events().stream().map(Span.Event::attributes);
-                                    default -> Stream.of(span.attributes(), span.resource());
-                                });
+                .flatMap(span ->
+                        switch (scope) {
+                            case "span" -> Stream.of(span.attributes());
+                            case "resource" -> Stream.of(span.resource());
+                            case "event" -> span.events().stream().map(Span.Event::attributes);
+                            default -> Stream.of(span.attributes(), span.resource());
+                        });
     }
 
     private static String intrinsic(Span span, String name) {

@@ -46,15 +46,14 @@ final class QueryFilters {
         // A pipeline that begins with by() or an aggregate starts from all spans.
         String filtered = Character.isLetter(query.strip().charAt(0)) ? "{ } | " + query : query;
         return FILTER.matcher(filtered)
-                .replaceAll(
-                        filter -> {
-                            String content = filter.group(1);
-                            if (content == null) {
-                                return "$0";
-                            }
-                            String own = content.isBlank() ? "" : " && (" + content + ")";
-                            return Matcher.quoteReplacement(braces(condition + own));
-                        });
+                .replaceAll(filter -> {
+                    String content = filter.group(1);
+                    if (content == null) {
+                        return "$0";
+                    }
+                    String own = content.isBlank() ? "" : " && (" + content + ")";
+                    return Matcher.quoteReplacement(braces(condition + own));
+                });
     }
 
     /** Splits at the operators outside parentheses. */

@@ -38,15 +38,14 @@ final class TestScope {
         List<String> ids = new ArrayList<>();
         connection
                 .search(query)
-                .forEach(
-                        (id, found) -> {
-                            Set<String> old = earlier.get(id);
-                            if ((old == null && !found.start().isBefore(began))
-                                    || ((old == null || found.spanCount() > old.size())
-                                            && ownSpansMatch(id, found, query))) {
-                                ids.add(id);
-                            }
-                        });
+                .forEach((id, found) -> {
+                    Set<String> old = earlier.get(id);
+                    if ((old == null && !found.start().isBefore(began))
+                            || ((old == null || found.spanCount() > old.size())
+                                    && ownSpansMatch(id, found, query))) {
+                        ids.add(id);
+                    }
+                });
         return ids;
     }
 

@@ -105,10 +105,8 @@ public final class TraceAssert {
             throw failure("no traces", ids, began, drawn(ids));
         }
         Diagnosis.checkAbsence(scope, query)
-                .forEach(
-                        warning ->
-                                System.err.println(
-                                        "tempo: WARNING: " + warning + " (" + query + ")"));
+                .forEach(warning ->
+                        System.err.println("tempo: WARNING: " + warning + " (" + query + ")"));
         System.out.println("tempo: no trace matched in " + secondsSince(began) + ": " + query);
     }
 

@@ -13,11 +13,10 @@ final class JsonValueProperties {
     private static String document(String text, long number) {
         String escaped =
                 text.chars()
-                        .mapToObj(
-                                c ->
-                                        c < ' ' || c == '"' || c == '\\'
-                                                ? "\\u%04x".formatted(c)
-                                                : Character.toString(c))
+                        .mapToObj(c ->
+                                c < ' ' || c == '"' || c == '\\'
+                                        ? "\\u%04x".formatted(c)
+                                        : Character.toString(c))
                         .collect(Collectors.joining());
         return "{\"a\": [\"%s\\n\\\"\", %d, null, {}], \"b\" : true}".formatted(escaped, number);
     }
@@ -35,10 +34,8 @@ final class JsonValueProperties {
     @Property(tries = 200)
     void refusesACutDocument(@ForAll String text, @ForAll int cut) {
         String whole = document(text, 1);
-        assertThatThrownBy(
-                        () ->
-                                JsonValue.parse(
-                                        whole.substring(0, Math.floorMod(cut, whole.length()))))
+        assertThatThrownBy(() ->
+                        JsonValue.parse(whole.substring(0, Math.floorMod(cut, whole.length()))))
                 .hasMessageContaining("not valid JSON");
     }
 }

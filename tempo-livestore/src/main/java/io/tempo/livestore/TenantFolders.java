@@ -50,10 +50,9 @@ final class TenantFolders {
                                 .formatted(id));
             }
             return twin.filter(other -> Files.exists(trial.resolve(other)))
-                    .map(
-                            _ ->
-                                    "the server's file system ignores case, and another tenant's id differs from '%s' only in case; use another tenant id"
-                                            .formatted(id));
+                    .map(_ ->
+                            "the server's file system ignores case, and another tenant's id differs from '%s' only in case; use another tenant id"
+                                    .formatted(id));
         } finally {
             for (Path folder : list(trial)) {
                 Files.delete(folder);

@@ -98,12 +98,11 @@ final class LogTakeoverTest {
     }
 
     private void failProposal() {
-        objects.failWhen(
-                (operation, key) -> {
-                    if (operation.startsWith("put") && key.endsWith("recovered.json")) {
-                        throw new IOException("no answer");
-                    }
-                });
+        objects.failWhen((operation, key) -> {
+            if (operation.startsWith("put") && key.endsWith("recovered.json")) {
+                throw new IOException("no answer");
+            }
+        });
     }
 
     private Set<UUID> live() throws IOException {

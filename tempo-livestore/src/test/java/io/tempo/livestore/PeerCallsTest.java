@@ -57,11 +57,10 @@ class PeerCallsTest {
         peers = new SimulatedPeers(folder, 1);
         instance = peers.start(PeersConfig.Log.LOCAL);
         ServerBuilder builder = TestServers.builder().maxRequestLength(1 << 20);
-        builder.decorator(
-                (next, ctx, request) -> {
-                    calls.add(ctx.path());
-                    return hangs ? HttpResponse.streaming() : next.serve(ctx, request);
-                });
+        builder.decorator((next, ctx, request) -> {
+            calls.add(ctx.path());
+            return hangs ? HttpResponse.streaming() : next.serve(ctx, request);
+        });
         new PeerServer(instance.peer, new MemoryAccount(8 << 20), PATIENT).register(builder);
         server = builder.build();
         server.start().join();

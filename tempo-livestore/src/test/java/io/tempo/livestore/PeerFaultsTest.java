@@ -328,10 +328,9 @@ class PeerFaultsTest {
     void anObjectThatAFrozenWriterCreatesAgainIsDeleted() throws IOException {
         Instance frozen = peers.start(BUCKET);
         UUID log = frozen.id();
-        frozen.objects.loseAnswerWhen(
-                (_, _) -> {
-                    throw new IOException("timeout");
-                });
+        frozen.objects.loseAnswerWhen((_, _) -> {
+            throw new IOException("timeout");
+        });
         assertThat(frozen.send(peers.request(TRACES))).isFalse();
         frozen.objects.heal();
         Instance other = peers.start(BUCKET);
@@ -354,14 +353,13 @@ class PeerFaultsTest {
         Instance taker = peers.start(BUCKET);
         dead.kill();
         List<String> downloads = new ArrayList<>();
-        taker.objects.failWhen(
-                (operation, key) -> {
-                    if (operation.equals("get") && key.matches(".*/\\d{12}")) {
-                        downloads.add(key);
-                    } else if (operation.equals("putIf") && key.endsWith("recovered.json")) {
-                        throw new IOException("503");
-                    }
-                });
+        taker.objects.failWhen((operation, key) -> {
+            if (operation.equals("get") && key.matches(".*/\\d{12}")) {
+                downloads.add(key);
+            } else if (operation.equals("putIf") && key.endsWith("recovered.json")) {
+                throw new IOException("503");
+            }
+        });
 
         peers.pass(Duration.ofMinutes(2));
 

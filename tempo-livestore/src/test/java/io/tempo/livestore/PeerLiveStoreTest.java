@@ -395,10 +395,8 @@ class PeerLiveStoreTest {
         assertThat(other.step(() -> other.store.takeOver(id))).isTrue();
         paused.step(paused.store::checkFence);
 
-        assertThatThrownBy(
-                        () ->
-                                paused.store.open(
-                                        SimulatedPeers.TENANT, Member.partition(id), _ -> false))
+        assertThatThrownBy(() ->
+                        paused.store.open(SimulatedPeers.TENANT, Member.partition(id), _ -> false))
                 .isInstanceOf(RecentPartitions.NotOwnedException.class);
     }
 
@@ -458,11 +456,8 @@ class PeerLiveStoreTest {
         peers.pass(SimulatedPeers.TICK);
         assertThat(paused.peer.self().orElseThrow().id()).isNotEqualTo(id);
         assertThat(dataFiles()).isEmpty();
-        assertThatThrownBy(
-                        () ->
-                                fenced.push(
-                                        SimulatedPeers.TENANT,
-                                        LiveStoreKit.batch(peers.request(1))))
+        assertThatThrownBy(() ->
+                        fenced.push(SimulatedPeers.TENANT, LiveStoreKit.batch(peers.request(1))))
                 .hasMessageContaining("stopping");
     }
 

@@ -204,13 +204,9 @@ final class RecoveryTest {
         Set<UUID> replayed = kit.store.unstored(TENANT);
         Path log =
                 kit.files(".wal").stream()
-                        .filter(
-                                file ->
-                                        replayed.stream()
-                                                .noneMatch(
-                                                        id ->
-                                                                file.toString()
-                                                                        .contains(id.toString())))
+                        .filter(file ->
+                                replayed.stream()
+                                        .noneMatch(id -> file.toString().contains(id.toString())))
                         .findFirst()
                         .orElseThrow();
         Files.move(log, away.resolve("log"));

@@ -156,10 +156,9 @@ class RetriesAfterCrashProperties {
 
     @Example
     void theRequestsOfADamagedBlockAreStoredAgain() throws Exception {
-        kit.objects.failWhen(
-                (_, _) -> {
-                    throw new IOException("the bucket is down");
-                });
+        kit.objects.failWhen((_, _) -> {
+            throw new IOException("the bucket is down");
+        });
         sendNew(new Random(1));
         completeBlock();
         kit.abandon();
@@ -176,10 +175,9 @@ class RetriesAfterCrashProperties {
 
     @Example
     void theRequestsOfADeletedBlockAreStoredAgain() throws Exception {
-        kit.objects.failWhen(
-                (_, _) -> {
-                    throw new IOException("the bucket is down");
-                });
+        kit.objects.failWhen((_, _) -> {
+            throw new IOException("the bucket is down");
+        });
         sendNew(new Random(1));
         completeBlock();
         kit.abandon();

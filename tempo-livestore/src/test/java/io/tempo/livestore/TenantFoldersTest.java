@@ -58,10 +58,8 @@ final class TenantFoldersTest {
 
     @Test
     void aFolderThatIsAwayRefusesNoTenantForGood(@TempDir Path folder) {
-        assertThatThrownBy(
-                        () ->
-                                TenantFolders.refusal(
-                                        folder.resolve("away"), new TenantId("Team"), OTHERS))
+        assertThatThrownBy(() ->
+                        TenantFolders.refusal(folder.resolve("away"), new TenantId("Team"), OTHERS))
                 .isInstanceOf(IOException.class);
     }
 }

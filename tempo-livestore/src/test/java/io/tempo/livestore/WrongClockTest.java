@@ -78,10 +78,9 @@ class WrongClockTest {
 
     @Test
     void aDeletedBlockFromTheFutureIsNotStoredAgainAfterARestart() throws Exception {
-        kit.objects.failWhen(
-                (_, _) -> {
-                    throw new IOException("unreachable");
-                });
+        kit.objects.failWhen((_, _) -> {
+            throw new IOException("unreachable");
+        });
         writeBlock(1);
         Set<UUID> block = kit.store.unstored(TENANT);
         kit.abandon();

@@ -58,22 +58,20 @@ final class GeneratorStatus {
                 .put("series", status.series().activeSeries())
                 .put("problem", status.problem());
         status.seriesByMetric()
-                .forEach(
-                        (metric, count) ->
-                                series.addObject()
-                                        .put("tenant", status.tenant().value())
-                                        .put("metric", metric)
-                                        .put("series", count));
+                .forEach((metric, count) ->
+                        series.addObject()
+                                .put("tenant", status.tenant().value())
+                                .put("metric", metric)
+                                .put("series", count));
         status.settings()
-                .ifPresent(
-                        settings -> {
-                            spans(status, settings);
-                            limits(status, settings);
-                            settings.processors()
-                                    .serviceGraphs()
-                                    .map(ServiceGraphSettings::config)
-                                    .ifPresent(config -> edges(status, config));
-                        });
+                .ifPresent(settings -> {
+                    spans(status, settings);
+                    limits(status, settings);
+                    settings.processors()
+                            .serviceGraphs()
+                            .map(ServiceGraphSettings::config)
+                            .ifPresent(config -> edges(status, config));
+                });
     }
 
     private void spans(TenantStatus status, GeneratorSettings settings) {
@@ -123,16 +121,15 @@ final class GeneratorStatus {
                 "the tenant's share of the memory for series is used up: raise the heap (-Xmx) or"
                         + " set span_name_sanitization");
         status.labels()
-                .forEach(
-                        (label, counts) ->
-                                leftOut(
-                                        status,
-                                        counts.limited(),
-                                        "values of label " + label,
-                                        "the limit of %,d values is reached (max_cardinality_per_label); the demand is about %,d"
-                                                .formatted(
-                                                        settings.limits().valuesPerLabel(),
-                                                        counts.wanted())));
+                .forEach((label, counts) ->
+                        leftOut(
+                                status,
+                                counts.limited(),
+                                "values of label " + label,
+                                "the limit of %,d values is reached (max_cardinality_per_label); the demand is about %,d"
+                                        .formatted(
+                                                settings.limits().valuesPerLabel(),
+                                                counts.wanted())));
     }
 
     private void edges(TenantStatus status, MetricsGeneratorConfig.ServiceGraphs config) {

@@ -279,39 +279,36 @@ public final class MetricsGenerator implements AutoCloseable {
             memoryWarning().ifPresent(warning -> warnings.warn("memory", "{}", warning));
         }
         long idleSince = now - config.registry().staleDuration().toMillis();
-        tenants.forEach(
-                (tenant, generator) -> {
-                    try {
-                        if (configure) {
-                            generator.configure(settings(tenant));
-                        }
-                        generator.tick(now);
-                        if (configure && generator.closeIfIdle(idleSince, now)) {
-                            tenants.remove(tenant, generator);
-                        }
-                    } catch (RuntimeException e) {
-                        log.error(
-                                "Collecting the generated metrics of tenant {} failed", tenant, e);
-                        meters.counter(
-                                        "tempo_metrics_generator_registry_collections_failed_total",
-                                        "tenant",
-                                        tenant.value(),
-                                        "error_type",
-                                        e.getClass().getSimpleName())
-                                .increment();
-                    }
-                });
+        tenants.forEach((tenant, generator) -> {
+            try {
+                if (configure) {
+                    generator.configure(settings(tenant));
+                }
+                generator.tick(now);
+                if (configure && generator.closeIfIdle(idleSince, now)) {
+                    tenants.remove(tenant, generator);
+                }
+            } catch (RuntimeException e) {
+                log.error("Collecting the generated metrics of tenant {} failed", tenant, e);
+                meters.counter(
+                                "tempo_metrics_generator_registry_collections_failed_total",
+                                "tenant",
+                                tenant.value(),
+                                "error_type",
+                                e.getClass().getSimpleName())
+                        .increment();
+            }
+        });
     }
 
     /** Describes what the memory limit has refused since the last call. */
     Optional<String> memoryWarning() {
         List<TenantId> limited = new ArrayList<>();
-        tenants.forEach(
-                (tenant, generator) -> {
-                    if (generator.takeMemoryLimited()) {
-                        limited.add(tenant);
-                    }
-                });
+        tenants.forEach((tenant, generator) -> {
+            if (generator.takeMemoryLimited()) {
+                limited.add(tenant);
+            }
+        });
         long spans = (long) refusedSpans.count() - warnedSpans;
         if (limited.isEmpty() && spans == 0) {
             return Optional.empty();

@@ -417,9 +417,8 @@ class MetricsGeneratorTest {
         Map<String, Double> buckets = new HashMap<>();
         sinks.get(SHOP)
                 .values("traces_spanmetrics_latency_bucket")
-                .forEach(
-                        (series, count) ->
-                                buckets.put(series.replaceAll(".*le=\"(.*?)\".*", "$1"), count));
+                .forEach((series, count) ->
+                        buckets.put(series.replaceAll(".*le=\"(.*?)\".*", "$1"), count));
         assertThat(buckets).isEqualTo(Map.of("0.5", 0.0, "2", 1.0, "+Inf", 1.0));
     }
 

@@ -148,11 +148,10 @@ class PrometheusTest {
 
             assertThat(prometheus.query("calls_total{service='sent'}"))
                     .singleElement()
-                    .satisfies(
-                            sample -> {
-                                assertThat(sample.value()).isEqualTo(8);
-                                assertThat(sample.label("span_name")).isEqualTo(ExampleSeries.SPAN);
-                            });
+                    .satisfies(sample -> {
+                        assertThat(sample.value()).isEqualTo(8);
+                        assertThat(sample.label("span_name")).isEqualTo(ExampleSeries.SPAN);
+                    });
             assertThat(prometheus.value("sum(increase(latency_count{service='sent'}[5m]))"))
                     .isGreaterThan(7);
             assertThat(
@@ -165,14 +164,12 @@ class PrometheusTest {
                     .isBetween(2.0, 4.0);
             assertThat(prometheus.exemplars("{__name__=~'latency_bucket|duration',service='sent'}"))
                     .hasSize(2)
-                    .allSatisfy(
-                            exemplar -> {
-                                assertThat(exemplar.labels())
-                                        .containsEntry(
-                                                "traceID", ExampleSeries.TRACE.toTrimmedHex());
-                                assertThat(exemplar.value()).isEqualTo(2.5);
-                                assertThat(exemplar.timeMillis()).isEqualTo(now - 1_000);
-                            });
+                    .allSatisfy(exemplar -> {
+                        assertThat(exemplar.labels())
+                                .containsEntry("traceID", ExampleSeries.TRACE.toTrimmedHex());
+                        assertThat(exemplar.value()).isEqualTo(2.5);
+                        assertThat(exemplar.timeMillis()).isEqualTo(now - 1_000);
+                    });
 
             series.end(sink, now - 500);
             Eventually.until(
@@ -225,11 +222,9 @@ class PrometheusTest {
         assertThat(prometheus.value("latency_bucket{le=~'2|2.0',job='" + job + "'}")).isEqualTo(3);
         assertThat(prometheus.exemplars("latency_bucket" + labels))
                 .matches(found -> found.isEmpty() == job.equals("text"))
-                .allSatisfy(
-                        exemplar ->
-                                assertThat(exemplar.labels())
-                                        .containsEntry(
-                                                "traceID", ExampleSeries.TRACE.toTrimmedHex()));
+                .allSatisfy(exemplar ->
+                        assertThat(exemplar.labels())
+                                .containsEntry("traceID", ExampleSeries.TRACE.toTrimmedHex()));
         if (job.equals("protobuf")) {
             assertThat(prometheus.value("histogram_count(duration" + labels + ")")).isEqualTo(6);
         } else if (job.equals("openmetrics")) {

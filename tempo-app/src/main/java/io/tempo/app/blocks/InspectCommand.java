@@ -158,22 +158,20 @@ final class InspectCommand extends StorageCommand {
         double total = file.columns().stream().mapToLong(FileSummary.Column::bytes).sum();
         file.columns().stream()
                 .sorted(Comparator.comparingLong(FileSummary.Column::bytes).reversed())
-                .forEach(
-                        column ->
-                                table.add(
-                                        attributes.getOrDefault(
-                                                column.leaf().path(),
-                                                shortened(column.leaf().path())),
-                                        column.encodings().stream()
-                                                .map(InspectCommand::encoding)
-                                                .collect(Collectors.joining(", ")),
-                                        String.join(", ", column.codecs()).toLowerCase(Locale.ROOT),
-                                        Quantity.number((double) column.values()),
-                                        Quantity.bytes(column.bytes()),
-                                        String.format(
-                                                Locale.ROOT,
-                                                "%.1f%%",
-                                                100 * column.bytes() / Math.max(1, total))));
+                .forEach(column ->
+                        table.add(
+                                attributes.getOrDefault(
+                                        column.leaf().path(), shortened(column.leaf().path())),
+                                column.encodings().stream()
+                                        .map(InspectCommand::encoding)
+                                        .collect(Collectors.joining(", ")),
+                                String.join(", ", column.codecs()).toLowerCase(Locale.ROOT),
+                                Quantity.number((double) column.values()),
+                                Quantity.bytes(column.bytes()),
+                                String.format(
+                                        Locale.ROOT,
+                                        "%.1f%%",
+                                        100 * column.bytes() / Math.max(1, total))));
         table.print(terminal, out);
     }
 

@@ -61,16 +61,12 @@ public final class ClusterPage {
         problems.current().forEach(entry -> write(entry, listed.addObject()));
         ArrayNode ended = page.putArray("endedProblems");
         problems.ended()
-                .forEach(
-                        entry ->
-                                write(
-                                        entry,
-                                        ended.addObject().put("until", entry.until().toString())));
+                .forEach(entry ->
+                        write(entry, ended.addObject().put("until", entry.until().toString())));
         ArrayNode hints = page.putArray("hints");
         ScalingHints.of(view)
-                .forEach(
-                        (target, text) ->
-                                hints.addObject().put("target", target.text()).put("text", text));
+                .forEach((target, text) ->
+                        hints.addObject().put("target", target.text()).put("text", text));
         ArrayNode components = page.putArray("components");
         view.components().forEach(component -> write(component, components.addObject()));
         if (view.components().equals(Component.MICROSERVICES)) {
@@ -103,10 +99,8 @@ public final class ClusterPage {
         long silence =
                 view.instances().stream()
                         .filter(one -> one.report().hasSecondsSinceBucketResponse())
-                        .mapToLong(
-                                one ->
-                                        one.report().getSecondsSinceBucketResponse()
-                                                + one.silentSeconds())
+                        .mapToLong(one ->
+                                one.report().getSecondsSinceBucketResponse() + one.silentSeconds())
                         .min()
                         .orElse(0); // a local folder
         return silence > BUCKET_KNOWN_SECONDS ? "unknown" : "ok";
@@ -123,10 +117,9 @@ public final class ClusterPage {
         if (view.unknown().isEmpty()) {
             return view.gone().stream()
                     .filter(component -> !isBlamed(component.target().text()))
-                    .map(
-                            component ->
-                                    "No %s runs at the moment. %s"
-                                            .formatted(component.noun(), component.loss()))
+                    .map(component ->
+                            "No %s runs at the moment. %s"
+                                    .formatted(component.noun(), component.loss()))
                     .reduce((first, second) -> first + " " + second);
         }
         return Optional.of(
@@ -241,14 +234,13 @@ public final class ClusterPage {
         }
         sums.values().stream()
                 .sorted(Comparator.comparingDouble(ServiceRate::getBytes).reversed())
-                .forEach(
-                        rate ->
-                                rows.addObject()
-                                        .put("tenant", rate.getTenant())
-                                        .put("service", rate.getService())
-                                        .put("spansPerSecond", rounded(rate.getSpans()))
-                                        .put("bytesPerSecond", rounded(rate.getBytes()))
-                                        .put("refusedPerSecond", rounded(rate.getRefusedSpans())));
+                .forEach(rate ->
+                        rows.addObject()
+                                .put("tenant", rate.getTenant())
+                                .put("service", rate.getService())
+                                .put("spansPerSecond", rounded(rate.getSpans()))
+                                .put("bytesPerSecond", rounded(rate.getBytes()))
+                                .put("refusedPerSecond", rounded(rate.getRefusedSpans())));
     }
 
     private static ServiceRate sum(ServiceRate a, ServiceRate b) {

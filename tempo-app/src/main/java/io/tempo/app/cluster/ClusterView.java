@@ -41,11 +41,10 @@ record ClusterView(
     /** The required components of which nothing is known. */
     List<Component> unknown() {
         return components.stream()
-                .filter(
-                        one ->
-                                one.isRequired()
-                                        && !silentSeconds.containsKey(one.target())
-                                        && running(one.target()).isEmpty())
+                .filter(one ->
+                        one.isRequired()
+                                && !silentSeconds.containsKey(one.target())
+                                && running(one.target()).isEmpty())
                 .toList();
     }
 }

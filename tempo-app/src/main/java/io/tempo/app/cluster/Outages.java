@@ -60,13 +60,11 @@ final class Outages {
                 && (failed < SETTLING_SECONDS
                         || one.has(Kind.UNREADY)
                         || view.instances().stream()
-                                .noneMatch(
-                                        other ->
-                                                other.report().hasSecondsSinceBucketResponse()
-                                                        && other.report()
-                                                                                .getSecondsSinceBucketResponse()
-                                                                        + other.silentSeconds()
-                                                                < failed));
+                                .noneMatch(other ->
+                                        other.report().hasSecondsSinceBucketResponse()
+                                                && other.report().getSecondsSinceBucketResponse()
+                                                                + other.silentSeconds()
+                                                        < failed));
     }
 
     /** The wall clock's time only appears in a text. */

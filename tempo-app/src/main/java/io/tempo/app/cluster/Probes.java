@@ -114,15 +114,12 @@ public final class Probes {
     private static OptionalLong lagRecords(
             SpanLogStatus status, LiveStoreMember member, String group) {
         return status.partitions().stream()
-                .filter(
-                        partition ->
-                                status.problem().isEmpty() && partition.owners().contains(member))
-                .flatMapToLong(
-                        partition ->
-                                partition.groups().stream()
-                                        .filter(progress -> progress.group().equals(group))
-                                        .flatMapToLong(
-                                                progress -> partition.lag(progress).stream()))
+                .filter(partition ->
+                        status.problem().isEmpty() && partition.owners().contains(member))
+                .flatMapToLong(partition ->
+                        partition.groups().stream()
+                                .filter(progress -> progress.group().equals(group))
+                                .flatMapToLong(progress -> partition.lag(progress).stream()))
                 .reduce(Long::sum);
     }
 

@@ -53,13 +53,8 @@ public final class ProblemHistory {
                         .toList();
         current =
                 Problems.of(view, recent, now).stream()
-                        .map(
-                                problem ->
-                                        new Entry(
-                                                problem,
-                                                resume(problem, seconds, now),
-                                                now,
-                                                seconds))
+                        .map(problem ->
+                                new Entry(problem, resume(problem, seconds, now), now, seconds))
                         .toList();
         ended.subList(Math.min(MAX_ENDED, ended.size()), ended.size()).clear();
         return new Snapshot(current, List.copyOf(ended));

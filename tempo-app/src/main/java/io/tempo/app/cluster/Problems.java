@@ -130,10 +130,8 @@ final class Problems {
 
     private static String partialLoss(List<Instance> some) {
         return some.stream()
-                        .anyMatch(
-                                one ->
-                                        one.target() == Target.ALL
-                                                || one.target() == Target.LIVE_STORE)
+                        .anyMatch(one ->
+                                one.target() == Target.ALL || one.target() == Target.LIVE_STORE)
                 ? "Results can lack recent spans until another instance has taken over."
                 : "The other instances have more load.";
     }

@@ -111,18 +111,17 @@ public final class ReceivedReports {
      */
     public synchronized void expire(long now) {
         entries.values().removeIf(entry -> now - entry.last > KEPT_SECONDS);
-        entries.forEach(
-                (key, entry) -> {
-                    if (entry.state(now) != State.LOST || entry.isReplaced) {
-                        return;
-                    }
-                    if (entry.formerCount == 0) {
-                        entry.formerCount = count(key.target, other -> other.ranAt(entry.last));
-                    }
-                    entry.isReplaced =
-                            count(key.target, other -> other.state(now) == State.REPORTING)
-                                    >= entry.formerCount;
-                });
+        entries.forEach((key, entry) -> {
+            if (entry.state(now) != State.LOST || entry.isReplaced) {
+                return;
+            }
+            if (entry.formerCount == 0) {
+                entry.formerCount = count(key.target, other -> other.ranAt(entry.last));
+            }
+            entry.isReplaced =
+                    count(key.target, other -> other.state(now) == State.REPORTING)
+                            >= entry.formerCount;
+        });
     }
 
     private long count(Target target, Predicate<Entry> test) {
@@ -140,27 +139,25 @@ public final class ReceivedReports {
         expire(now);
         List<Instance> all = new ArrayList<>(unreported);
         List<Instance> crashing = new ArrayList<>();
-        entries.forEach(
-                (key, entry) -> {
-                    State state = entry.state(now);
-                    // Its report may have come during the probe. Only queriers can share a name.
-                    if (state == State.REPORTING && key.target != Target.QUERIER) {
-                        unreported.stream().filter(key::names).forEach(all::remove);
-                    }
-                    if (state == State.REPORTING
-                            || !(entry.isReplaced || isSucceeded(key, unreported))) {
-                        all.add(
-                                new Instance(
-                                        key.target,
-                                        state,
-                                        entry.report,
-                                        now - entry.last,
-                                        OptionalLong.empty()));
-                        if (state == State.REPORTING && entry.crashes >= REPEATED_CRASHES) {
-                            crashing.add(all.getLast());
-                        }
-                    }
-                });
+        entries.forEach((key, entry) -> {
+            State state = entry.state(now);
+            // Its report may have come during the probe. Only queriers can share a name.
+            if (state == State.REPORTING && key.target != Target.QUERIER) {
+                unreported.stream().filter(key::names).forEach(all::remove);
+            }
+            if (state == State.REPORTING || !(entry.isReplaced || isSucceeded(key, unreported))) {
+                all.add(
+                        new Instance(
+                                key.target,
+                                state,
+                                entry.report,
+                                now - entry.last,
+                                OptionalLong.empty()));
+                if (state == State.REPORTING && entry.crashes >= REPEATED_CRASHES) {
+                    crashing.add(all.getLast());
+                }
+            }
+        });
         all.sort(
                 Comparator.comparing(Instance::target)
                         .thenComparing(Instance::name)

@@ -90,9 +90,7 @@ public final class RefusalHistory {
     private Stream<Period> periods(List<TenantId> tenants) {
         return tenants.stream()
                 .map(tenant -> periods.getIfPresent(tenant.value()))
-                .filter(
-                        period ->
-                                period != null
-                                        && !clock.instant().isAfter(period.until.plus(KEPT)));
+                .filter(period ->
+                        period != null && !clock.instant().isAfter(period.until.plus(KEPT)));
     }
 }

@@ -31,17 +31,15 @@ final class ScalingHints {
                                     Target.QUERIER,
                                     Kind.COMPACTION_BACKLOG,
                                     Target.BACKEND_WORKER));
-            scaled.forEach(
-                    (kind, target) -> {
-                        if (one.seconds(kind) >= 60 && !view.running(target).isEmpty()) {
-                            String more =
-                                    target == Target.ALL ? "CPU or replicas" : target.text() + "s";
-                            hints.putIfAbsent(
-                                    target,
-                                    "Add %s: %s reports that %s."
-                                            .formatted(more, label(one), detail(one, kind)));
-                        }
-                    });
+            scaled.forEach((kind, target) -> {
+                if (one.seconds(kind) >= 60 && !view.running(target).isEmpty()) {
+                    String more = target == Target.ALL ? "CPU or replicas" : target.text() + "s";
+                    hints.putIfAbsent(
+                            target,
+                            "Add %s: %s reports that %s."
+                                    .formatted(more, label(one), detail(one, kind)));
+                }
+            });
         }
         return hints;
     }

@@ -221,21 +221,18 @@ public final class SelfCheck {
         checkSpace(found);
         checkCapacity(report, found);
         onsets.keySet().retainAll(found.keySet());
-        found.forEach(
-                (kind, detail) ->
-                        report.addSymptoms(
-                                Symptom.newBuilder()
-                                        .setKind(kind)
-                                        .setSeconds(
-                                                uptime.minus(
-                                                                onsets.computeIfAbsent(
-                                                                        kind, _ -> uptime))
-                                                        .toSeconds())
-                                        .setDetail(
-                                                Ascii.truncate(
-                                                        detail.strip().replaceAll("\\s+", " "),
-                                                        MAX_DETAIL_LENGTH,
-                                                        "…"))));
+        found.forEach((kind, detail) ->
+                report.addSymptoms(
+                        Symptom.newBuilder()
+                                .setKind(kind)
+                                .setSeconds(
+                                        uptime.minus(onsets.computeIfAbsent(kind, _ -> uptime))
+                                                .toSeconds())
+                                .setDetail(
+                                        Ascii.truncate(
+                                                detail.strip().replaceAll("\\s+", " "),
+                                                MAX_DETAIL_LENGTH,
+                                                "…"))));
         addRefusals(now, report);
         return report;
     }

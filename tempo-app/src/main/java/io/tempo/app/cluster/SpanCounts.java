@@ -59,24 +59,20 @@ record SpanCounts(ServiceTotals totals, Map<Discard, Double> discarded) {
         }
         List<ServiceRate> rates = new ArrayList<>();
         totals.services()
-                .forEach(
-                        (service, counts) -> {
-                            Counts added =
-                                    counts.since(
-                                            old.totals
-                                                    .services()
-                                                    .getOrDefault(service, Counts.ZERO));
-                            if (!added.equals(Counts.ZERO)) {
-                                rates.add(
-                                        ServiceRate.newBuilder()
-                                                .setTenant(service.tenant())
-                                                .setService(service.name())
-                                                .setSpans(added.spans() / seconds)
-                                                .setBytes(added.bytes() / seconds)
-                                                .setRefusedSpans(added.refusedSpans() / seconds)
-                                                .build());
-                            }
-                        });
+                .forEach((service, counts) -> {
+                    Counts added =
+                            counts.since(old.totals.services().getOrDefault(service, Counts.ZERO));
+                    if (!added.equals(Counts.ZERO)) {
+                        rates.add(
+                                ServiceRate.newBuilder()
+                                        .setTenant(service.tenant())
+                                        .setService(service.name())
+                                        .setSpans(added.spans() / seconds)
+                                        .setBytes(added.bytes() / seconds)
+                                        .setRefusedSpans(added.refusedSpans() / seconds)
+                                        .build());
+                    }
+                });
         rates.sort(Comparator.comparingDouble(ServiceRate::getBytes).reversed());
         return rates;
     }
@@ -97,18 +93,16 @@ record SpanCounts(ServiceTotals totals, Map<Discard, Double> discarded) {
             }
         }
         totals.tenants()
-                .forEach(
-                        (tenant, now) -> {
-                            ServiceTotals.Tenant before = old.totals.tenants().get(tenant);
-                            Counts added =
-                                    now.counts()
-                                            .since(before == null ? Counts.ZERO : before.counts());
-                            if (added.refusedSpans() > share * added.spans()) {
-                                byTenant.put(tenant, refusal(tenant, now.reason()));
-                            } else if (share > 0) {
-                                byTenant.remove(tenant);
-                            }
-                        });
+                .forEach((tenant, now) -> {
+                    ServiceTotals.Tenant before = old.totals.tenants().get(tenant);
+                    Counts added =
+                            now.counts().since(before == null ? Counts.ZERO : before.counts());
+                    if (added.refusedSpans() > share * added.spans()) {
+                        byTenant.put(tenant, refusal(tenant, now.reason()));
+                    } else if (share > 0) {
+                        byTenant.remove(tenant);
+                    }
+                });
         if (!byTenant.isEmpty()) {
             for (ServiceRate rate : ratesSince(old, seconds).reversed()) {
                 if (rate.getRefusedSpans() > 0 && byTenant.containsKey(rate.getTenant())) {

@@ -57,19 +57,18 @@ final class Recorder {
     /** Takes the spans that were recorded since the last call. */
     ExportTraceServiceRequest export() {
         ExportTraceServiceRequest.Builder request = ExportTraceServiceRequest.newBuilder();
-        finished.forEach(
-                (pod, spans) -> {
-                    ResourceSpans.Builder resource = request.addResourceSpansBuilder();
-                    resource.getResourceBuilder()
-                            .addAttributes(attribute("service.name", pod.service()))
-                            .addAttributes(attribute("service.version", pod.version()))
-                            .addAttributes(attribute("deployment.environment.name", "demo"))
-                            .addAttributes(attribute("k8s.pod.name", pod.name()));
-                    resource.addScopeSpansBuilder()
-                            .addAllSpans(spans)
-                            .getScopeBuilder()
-                            .setName("demo-shop");
-                });
+        finished.forEach((pod, spans) -> {
+            ResourceSpans.Builder resource = request.addResourceSpansBuilder();
+            resource.getResourceBuilder()
+                    .addAttributes(attribute("service.name", pod.service()))
+                    .addAttributes(attribute("service.version", pod.version()))
+                    .addAttributes(attribute("deployment.environment.name", "demo"))
+                    .addAttributes(attribute("k8s.pod.name", pod.name()));
+            resource.addScopeSpansBuilder()
+                    .addAllSpans(spans)
+                    .getScopeBuilder()
+                    .setName("demo-shop");
+        });
         finished.clear();
         return request.build();
     }

@@ -34,22 +34,18 @@ record Addresses(String api, String grpc, Optional<String> otlpHttp, Optional<St
                 receivers
                         .otlpHttp()
                         .filter(_ -> process.otlpHttpPort() > 0)
-                        .map(
-                                http ->
-                                        scheme(http.server().tls().isPresent())
-                                                + address(
-                                                        host(http.server().endpoint()),
-                                                        process.otlpHttpPort())
-                                                + http.path()),
+                        .map(http ->
+                                scheme(http.server().tls().isPresent())
+                                        + address(
+                                                host(http.server().endpoint()),
+                                                process.otlpHttpPort())
+                                        + http.path()),
                 receivers
                         .otlpGrpc()
                         .filter(_ -> process.otlpGrpcPort() > 0)
-                        .map(
-                                grpc ->
-                                        scheme(grpc.tls().isPresent())
-                                                + address(
-                                                        host(grpc.endpoint()),
-                                                        process.otlpGrpcPort())));
+                        .map(grpc ->
+                                scheme(grpc.tls().isPresent())
+                                        + address(host(grpc.endpoint()), process.otlpGrpcPort())));
     }
 
     /** For people. */

@@ -32,13 +32,12 @@ final class BackendSchedulerProcess implements Composition {
                         true,
                         () -> scheduler != null && scheduler.isActive());
         scheduler = BackendParts.scheduler(shell, store, blocks, poller, recentSpans(shell, store));
-        shell.grpc(
-                server ->
-                        SchedulerServer.register(
-                                server,
-                                scheduler,
-                                scheduler::isActive,
-                                scheduler::isLeaseRenewedByAnother));
+        shell.grpc(server ->
+                SchedulerServer.register(
+                        server,
+                        scheduler,
+                        scheduler::isActive,
+                        scheduler::isLeaseRenewedByAnother));
         shell.listen();
         scheduler.start();
     }

@@ -199,11 +199,10 @@ final class ConfigurationCheck {
 
     private void client(String key, GrpcClientConfig client) {
         if (client.tlsEnabled()) { // other checks do not apply
-            attempt(
-                    () -> {
-                        GrpcChannels channels = GrpcChannels.of(key, client);
-                        Thread.startVirtualThread(channels::close); // loading it takes seconds
-                    });
+            attempt(() -> {
+                GrpcChannels channels = GrpcChannels.of(key, client);
+                Thread.startVirtualThread(channels::close); // loading it takes seconds
+            });
         }
     }
 }

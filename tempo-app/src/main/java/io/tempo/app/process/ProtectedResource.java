@@ -35,9 +35,8 @@ final class ProtectedResource {
                 path,
                 (next, ctx, request) ->
                         next.serve(ctx, request)
-                                .mapHeaders(
-                                        headers ->
-                                                naming(origin(ctx) + WELL_KNOWN + path, headers)));
+                                .mapHeaders(headers ->
+                                        naming(origin(ctx) + WELL_KNOWN + path, headers)));
     }
 
     private static HttpResponse metadata(String resource, String issuer) {

@@ -46,22 +46,17 @@ final class Security implements AutoCloseable {
         try {
             tokens =
                     auth.filter(AuthConfig::requiresTokens)
-                            .map(
-                                    a ->
-                                            Authenticator.start(
-                                                    a,
-                                                    config.multitenancyEnabled(),
-                                                    clock,
-                                                    metrics));
+                            .map(a ->
+                                    Authenticator.start(
+                                            a, config.multitenancyEnabled(), clock, metrics));
         } catch (ConfigException e) {
             throw new IOException("auth.tokens_file: " + e.getMessage(), e);
         }
-        tokens.ifPresent(
-                authenticator ->
-                        Gauge.builder(
-                                        "tempo_auth_tokens_last_reload_successful",
-                                        () -> authenticator.lastReloadSuccessful() ? 1 : 0)
-                                .register(metrics));
+        tokens.ifPresent(authenticator ->
+                Gauge.builder(
+                                "tempo_auth_tokens_last_reload_successful",
+                                () -> authenticator.lastReloadSuccessful() ? 1 : 0)
+                        .register(metrics));
         gate =
                 new Gate(
                         new Gate.Rules(

@@ -189,11 +189,8 @@ final class StatusPart {
     /** Tells the web UI when to ask for refusals, so that pages need no request otherwise. */
     private ResponseHeaders withRefusal(ServiceRequestContext ctx, ResponseHeaders headers) {
         return refusals.last(Requester.admittedTenants(ctx))
-                .map(
-                        last ->
-                                headers.toBuilder()
-                                        .set("x-tempo-refused-until", last.toString())
-                                        .build())
+                .map(last ->
+                        headers.toBuilder().set("x-tempo-refused-until", last.toString()).build())
                 .orElse(headers);
     }
 

@@ -28,11 +28,10 @@ final class TempoTwoLog {
         long open =
                 FileTrees.children(folder)
                         .filter(block -> block.getFileName().toString().matches(BLOCK))
-                        .filter(
-                                block ->
-                                        hasSpans(block)
-                                                || FileTrees.children(block)
-                                                        .anyMatch(TempoTwoLog::hasSpans))
+                        .filter(block ->
+                                hasSpans(block)
+                                        || FileTrees.children(block)
+                                                .anyMatch(TempoTwoLog::hasSpans))
                         .count();
         // Our own complete blocks look the same.
         long complete =

@@ -112,12 +112,10 @@ final class DiffCommand extends ClientCommand {
                         trace -> trace.path("startTimeUnixNano").asLong() < start,
                         api,
                         notices)
-                .orElseThrow(
-                        () ->
-                                notices.notFound(
-                                        "no trace of the day before %s begins with %s: name two traces"
-                                                .formatted(
-                                                        side.id(), Cells.clean(top.operation()))));
+                .orElseThrow(() ->
+                        notices.notFound(
+                                "no trace of the day before %s begins with %s: name two traces"
+                                        .formatted(side.id(), Cells.clean(top.operation()))));
     }
 
     private static String heading(String role, Side side, Terminal terminal) {

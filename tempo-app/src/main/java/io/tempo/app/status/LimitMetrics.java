@@ -33,13 +33,12 @@ public final class LimitMetrics {
      * @param maxTenants entries of the runtime file that are shown
      */
     public static void bind(Overrides overrides, PrometheusMeterRegistry metrics, int maxTenants) {
-        LIMITS.forEach(
-                (name, limit) ->
-                        Gauge.builder(
-                                        "tempo_limits_defaults",
-                                        () -> limit.applyAsDouble(overrides.defaults()))
-                                .tag("limit_name", name)
-                                .register(metrics));
+        LIMITS.forEach((name, limit) ->
+                Gauge.builder(
+                                "tempo_limits_defaults",
+                                () -> limit.applyAsDouble(overrides.defaults()))
+                        .tag("limit_name", name)
+                        .register(metrics));
         Gauge.builder(
                         "tempo_runtime_config_last_reload_successful",
                         () -> overrides.lastReloadSuccessful() ? 1 : 0)
@@ -50,16 +49,10 @@ public final class LimitMetrics {
                 .name("tempo_limits_overrides")
                 .help("Limits of the entries of the runtime file")
                 .labelNames("limit_name", "user")
-                .callback(
-                        gauge ->
-                                overrides.tenantsWithLimits().stream()
-                                        .limit(maxTenants)
-                                        .forEach(
-                                                key ->
-                                                        show(
-                                                                gauge,
-                                                                key,
-                                                                overrides.ofRuntimeFile(key))))
+                .callback(gauge ->
+                        overrides.tenantsWithLimits().stream()
+                                .limit(maxTenants)
+                                .forEach(key -> show(gauge, key, overrides.ofRuntimeFile(key))))
                 .register(metrics.getPrometheusRegistry());
     }
 

@@ -61,13 +61,11 @@ public final class Notices {
             byForm.computeIfAbsent(form, _ -> new ArrayList<>()).add(message);
         }
         return byForm.values().stream()
-                .map(
-                        like ->
-                                like.getFirst()
-                                        + (like.size() == 1
-                                                ? ""
-                                                : " (and %d more like it)"
-                                                        .formatted(like.size() - 1)))
+                .map(like ->
+                        like.getFirst()
+                                + (like.size() == 1
+                                        ? ""
+                                        : " (and %d more like it)".formatted(like.size() - 1)))
                 .toList();
     }
 

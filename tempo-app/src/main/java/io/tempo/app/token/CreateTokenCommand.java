@@ -78,15 +78,13 @@ final class CreateTokenCommand implements Runnable {
 
     private Set<Role> roles() {
         return roles.stream()
-                .map(
-                        role ->
-                                Role.named(role.toLowerCase(Locale.ROOT))
-                                        .orElseThrow(
-                                                () ->
-                                                        wrong(
-                                                                "--role takes write, read or admin:"
-                                                                        + " got "
-                                                                        + Cells.clean(role))))
+                .map(role ->
+                        Role.named(role.toLowerCase(Locale.ROOT))
+                                .orElseThrow(() ->
+                                        wrong(
+                                                "--role takes write, read or admin:"
+                                                        + " got "
+                                                        + Cells.clean(role))))
                 .collect(Collectors.toSet());
     }
 
@@ -105,11 +103,10 @@ final class CreateTokenCommand implements Runnable {
         return TimeExpression.duration(lifetime)
                 .filter(Duration::isPositive)
                 .map(duration -> Instant.now().plus(duration).truncatedTo(ChronoUnit.SECONDS))
-                .orElseThrow(
-                        () ->
-                                wrong(
-                                        "--expires takes a duration such as 90d: got "
-                                                + Cells.clean(lifetime)));
+                .orElseThrow(() ->
+                        wrong(
+                                "--expires takes a duration such as 90d: got "
+                                        + Cells.clean(lifetime)));
     }
 
     private void print(String explanation, String line) {

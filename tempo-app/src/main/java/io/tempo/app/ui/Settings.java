@@ -88,11 +88,8 @@ public final class Settings {
         config.distributor()
                 .receivers()
                 .otlpHttp()
-                .filter(
-                        http ->
-                                http.server()
-                                        .endpoint()
-                                        .matches("(localhost|127\\.[\\d.]+|\\[::1]):\\d+"))
+                .filter(http ->
+                        http.server().endpoint().matches("(localhost|127\\.[\\d.]+|\\[::1]):\\d+"))
                 .ifPresent(_ -> json.put("otlpHttpIsLocal", true));
         if (config.auth().filter(AuthConfig::requiresTokens).isPresent()) {
             json.put("needsToken", true);

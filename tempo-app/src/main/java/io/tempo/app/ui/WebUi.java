@@ -151,11 +151,10 @@ public final class WebUi {
         return read("index.html")
                 .map(bytes -> new String(bytes, StandardCharsets.UTF_8))
                 .map(page -> page.replace("data-root=\"../\"", "data-root=\"" + root + '"'))
-                .map(
-                        page ->
-                                HttpResponse.of(
-                                        headers(MediaType.HTML_UTF_8, "no-cache").build(),
-                                        HttpData.ofUtf8(page)))
+                .map(page ->
+                        HttpResponse.of(
+                                headers(MediaType.HTML_UTF_8, "no-cache").build(),
+                                HttpData.ofUtf8(page)))
                 .orElseGet(WebUi::missing);
     }
 

@@ -26,12 +26,11 @@ class BlockConversionTest {
         UUID old = UUID.fromString(GoldenBlock.put(folder, "vParquet5").get("blockID").textValue());
         FaultyObjectStore objects =
                 new FaultyObjectStore(new LocalObjectStore(folder.resolve("blocks")));
-        objects.loseAnswerWhen(
-                (operation, _) -> {
-                    if (operation.equals("rename")) {
-                        throw new IOException("no response");
-                    }
-                });
+        objects.loseAnswerWhen((operation, _) -> {
+            if (operation.equals("rename")) {
+                throw new IOException("no response");
+            }
+        });
         BlockConfig config = ConfigLoader.defaults().storage().trace().block();
         try (BlockStore store =
                 new BlockStore(objects, 1 << 20, 1 << 20, new ColumnCache(1 << 20))) {

@@ -54,12 +54,11 @@ class DeletedBlocksTest {
                 Path block = folder.resolve("blocks/single-tenant").resolve(deleted);
                 Files.move(block.resolve(BlockStore.META), block.resolve(deletedAt));
             }
-            objects.failWhen(
-                    (_, key) -> {
-                        if (key.endsWith(deleted + "/" + deletedAt)) {
-                            server.delete(TenantId.SINGLE_TENANT, UUID.fromString(deleted));
-                        }
-                    });
+            objects.failWhen((_, key) -> {
+                if (key.endsWith(deleted + "/" + deletedAt)) {
+                    server.delete(TenantId.SINGLE_TENANT, UUID.fromString(deleted));
+                }
+            });
 
             int code = command.run(storage, new Terminal(200, false, true, ZoneOffset.UTC), out);
 

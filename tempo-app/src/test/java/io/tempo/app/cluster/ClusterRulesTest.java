@@ -109,11 +109,10 @@ class ClusterRulesTest {
                     check.report(Duration.ofSeconds(now - began))
                             .setInstance(name)
                             .addAllSettings(
-                                    settings.map(
-                                                    own ->
-                                                            own.current(
-                                                                    Optional.ofNullable(topicId),
-                                                                    now - began))
+                                    settings.map(own ->
+                                                    own.current(
+                                                            Optional.ofNullable(topicId),
+                                                            now - began))
                                             .orElse(List.of()))
                             .build();
             assertThat(report.getSerializedSize()).isLessThan(ReportService.MAX_REPORT_BYTES);
@@ -812,21 +811,20 @@ class ClusterRulesTest {
         Map<String, ServiceTotals.Tenant> tenants = new HashMap<>(node.services.tenants());
         Map<ServiceTotals.Service, ServiceTotals.Counts> services =
                 new HashMap<>(node.services.services());
-        refusedByTenant.forEach(
-                (tenant, refused) -> {
-                    ServiceTotals.Counts counts =
-                            services.merge(
-                                    new ServiceTotals.Service(tenant, tenant + "-shop"),
-                                    new ServiceTotals.Counts(100, 50_000, refused),
-                                    (a, b) ->
-                                            new ServiceTotals.Counts(
-                                                    a.spans() + b.spans(),
-                                                    a.bytes() + b.bytes(),
-                                                    a.refusedSpans() + b.refusedSpans()));
-                    tenants.put(tenant, new ServiceTotals.Tenant(counts, reason));
-                    node.add("tempo_receiver_refused_spans", refused);
-                    node.add("tempo_receiver_accepted_spans", 100 - refused);
-                });
+        refusedByTenant.forEach((tenant, refused) -> {
+            ServiceTotals.Counts counts =
+                    services.merge(
+                            new ServiceTotals.Service(tenant, tenant + "-shop"),
+                            new ServiceTotals.Counts(100, 50_000, refused),
+                            (a, b) ->
+                                    new ServiceTotals.Counts(
+                                            a.spans() + b.spans(),
+                                            a.bytes() + b.bytes(),
+                                            a.refusedSpans() + b.refusedSpans()));
+            tenants.put(tenant, new ServiceTotals.Tenant(counts, reason));
+            node.add("tempo_receiver_refused_spans", refused);
+            node.add("tempo_receiver_accepted_spans", 100 - refused);
+        });
         node.services = new ServiceTotals(node.services.spans() + 100, 0, tenants, services);
     }
 

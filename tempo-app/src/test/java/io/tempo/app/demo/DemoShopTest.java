@@ -22,9 +22,8 @@ class DemoShopTest {
         List<Span> spans =
                 new DemoShop(1, now)
                         .traffic(now.minusSeconds(300), now).getResourceSpansList().stream()
-                                .flatMap(
-                                        resource ->
-                                                resource.getScopeSpans(0).getSpansList().stream())
+                                .flatMap(resource ->
+                                        resource.getScopeSpans(0).getSpansList().stream())
                                 .toList();
         Map<ByteString, Span> byId =
                 spans.stream().collect(Collectors.toMap(Span::getSpanId, Function.identity()));
@@ -34,17 +33,14 @@ class DemoShopTest {
                 .hasSizeBetween(500, 700);
         assertThat(spans)
                 .filteredOn(span -> !span.getParentSpanId().isEmpty())
-                .allSatisfy(
-                        span -> {
-                            Span parent = byId.get(span.getParentSpanId());
-                            assertThat(span.getStartTimeUnixNano())
-                                    .isBetween(
-                                            parent.getStartTimeUnixNano(),
-                                            parent.getEndTimeUnixNano());
-                            if (span.getKind() != Span.SpanKind.SPAN_KIND_CONSUMER) {
-                                assertThat(span.getEndTimeUnixNano())
-                                        .isLessThanOrEqualTo(parent.getEndTimeUnixNano());
-                            }
-                        });
+                .allSatisfy(span -> {
+                    Span parent = byId.get(span.getParentSpanId());
+                    assertThat(span.getStartTimeUnixNano())
+                            .isBetween(parent.getStartTimeUnixNano(), parent.getEndTimeUnixNano());
+                    if (span.getKind() != Span.SpanKind.SPAN_KIND_CONSUMER) {
+                        assertThat(span.getEndTimeUnixNano())
+                                .isLessThanOrEqualTo(parent.getEndTimeUnixNano());
+                    }
+                });
     }
 }

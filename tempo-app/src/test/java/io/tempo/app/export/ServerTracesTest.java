@@ -83,15 +83,14 @@ class ServerTracesTest {
                 .filter(trace -> trace.startNanos + trace.durationMs * 1_000_000 >= from)
                 .sorted(order)
                 .limit(parameter(query, "limit"))
-                .forEach(
-                        trace ->
-                                json.append(json.charAt(json.length() - 1) == '[' ? "" : ",")
-                                        .append(
-                                                "{\"traceID\":\"%s\",\"durationMs\":%d,\"startTimeUnixNano\":\"%d\"}"
-                                                        .formatted(
-                                                                trace.id.toTrimmedHex(),
-                                                                trace.durationMs,
-                                                                trace.startNanos)));
+                .forEach(trace ->
+                        json.append(json.charAt(json.length() - 1) == '[' ? "" : ",")
+                                .append(
+                                        "{\"traceID\":\"%s\",\"durationMs\":%d,\"startTimeUnixNano\":\"%d\"}"
+                                                .formatted(
+                                                        trace.id.toTrimmedHex(),
+                                                        trace.durationMs,
+                                                        trace.startNanos)));
         answer(exchange, json.append("]}").toString().getBytes(StandardCharsets.UTF_8));
     }
 

@@ -49,12 +49,11 @@ final class LoadGenCommandTest {
                                 (ctx, request) ->
                                         HttpResponse.of(
                                                 request.aggregate()
-                                                        .thenApply(
-                                                                body ->
-                                                                        HttpResponse.of(
-                                                                                HttpStatus.OK,
-                                                                                MediaType.PROTOBUF,
-                                                                                HttpData.empty()))))
+                                                        .thenApply(body ->
+                                                                HttpResponse.of(
+                                                                        HttpStatus.OK,
+                                                                        MediaType.PROTOBUF,
+                                                                        HttpData.empty()))))
                         .build()) {
             server.start().join();
             int status =

@@ -82,11 +82,10 @@ public record BlockJob(
         others.removeIf(other -> own.contains(other.blockId()));
         if (others.size() > MAX_OTHERS) {
             others.sort(
-                    Comparator.comparingDouble(
-                            other ->
-                                    Math.max(
-                                            (double) other.startNanos() - end,
-                                            (double) start - other.endNanos())));
+                    Comparator.comparingDouble(other ->
+                            Math.max(
+                                    (double) other.startNanos() - end,
+                                    (double) start - other.endNanos())));
             String tenant = inputs.getFirst().tenantId();
             WARNINGS.warn(
                     tenant,

@@ -44,10 +44,9 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceCh
             CacheBuilder.newBuilder()
                     .maximumSize(10_000)
                     .build(
-                            CacheLoader.from(
-                                    query ->
-                                            ChangedQueries.includes(
-                                                    (Pipeline) TraceSelector.parse(query).body())));
+                            CacheLoader.from(query ->
+                                    ChangedQueries.includes(
+                                            (Pipeline) TraceSelector.parse(query).body())));
 
     /** Takes rules that the configuration has validated. */
     public ExpiredTraces {
@@ -121,10 +120,8 @@ public record ExpiredTraces(List<Rule> rules, boolean others) implements TraceCh
     @Override
     public boolean readsAllAttributes() {
         return rules.stream()
-                .anyMatch(
-                        rule ->
-                                MatchingTraces.of(TraceSelector.parse(rule.query))
-                                        .readsAllAttributes());
+                .anyMatch(rule ->
+                        MatchingTraces.of(TraceSelector.parse(rule.query)).readsAllAttributes());
     }
 
     /** The fragments of one trace. */

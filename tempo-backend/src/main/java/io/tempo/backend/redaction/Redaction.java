@@ -108,12 +108,11 @@ public record Redaction(
 
     /** With more traces found, so that queries may find them again for now. */
     public Redaction withFound(long more) {
-        return change(
-                next -> {
-                    next.found += more;
-                    next.rewritten = null;
-                    next.hidden = null;
-                });
+        return change(next -> {
+            next.found += more;
+            next.rewritten = null;
+            next.hidden = null;
+        });
     }
 
     /** With another list of traces that the query has found. */
@@ -153,13 +152,12 @@ public record Redaction(
 
     /** The request's own objects are deleted, too. */
     public Redaction doneAt(Instant time) {
-        return change(
-                next -> {
-                    next.done = time;
-                    next.traces = null;
-                    next.lists.clear();
-                    next.waitingFor = null;
-                });
+        return change(next -> {
+            next.done = time;
+            next.traces = null;
+            next.lists.clear();
+            next.waitingFor = null;
+        });
     }
 
     /** Given up. */

@@ -54,15 +54,13 @@ public final class RedactionApi {
         http.route()
                 .post(prefix + PATH)
                 .decorator(Access.ADMIN)
-                .build(
-                        (ctx, request) ->
-                                service(
-                                                (tenant, whole) ->
-                                                        submit(
-                                                                tenant,
-                                                                whole.content().array(),
-                                                                Requester.of(ctx).caller()))
-                                        .serve(ctx, request));
+                .build((ctx, request) ->
+                        service((tenant, whole) ->
+                                        submit(
+                                                tenant,
+                                                whole.content().array(),
+                                                Requester.of(ctx).caller()))
+                                .serve(ctx, request));
         http.route()
                 .get(prefix + PATH)
                 .decorator(Access.ADMIN)
@@ -70,20 +68,18 @@ public final class RedactionApi {
         http.route()
                 .get(prefix + PATH + "/{id}")
                 .decorator(Access.ADMIN)
-                .build(
-                        (ctx, request) ->
-                                service((tenant, r) -> one(tenant, ctx)).serve(ctx, request));
+                .build((ctx, request) ->
+                        service((tenant, r) -> one(tenant, ctx)).serve(ctx, request));
     }
 
     private HttpService service(Endpoint endpoint) {
         return (ctx, request) ->
                 HttpResponse.of(
                         request.aggregate()
-                                .thenCompose(
-                                        whole ->
-                                                CompletableFuture.supplyAsync(
-                                                        () -> answer(endpoint, whole, ctx),
-                                                        ctx.blockingTaskExecutor())));
+                                .thenCompose(whole ->
+                                        CompletableFuture.supplyAsync(
+                                                () -> answer(endpoint, whole, ctx),
+                                                ctx.blockingTaskExecutor())));
     }
 
     private HttpResponse answer(

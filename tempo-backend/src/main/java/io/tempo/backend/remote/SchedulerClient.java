@@ -103,17 +103,16 @@ public final class SchedulerClient implements JobSource, AutoCloseable {
                         .setIndex(index)
                         .build();
         Optional<NextJobResponse> job =
-                call(
-                        scheduler -> {
-                            try {
-                                return Optional.of(scheduler.next(request));
-                            } catch (StatusRuntimeException e) {
-                                if (e.getStatus().getCode() == Status.Code.NOT_FOUND) {
-                                    return Optional.empty();
-                                }
-                                throw e;
-                            }
-                        });
+                call(scheduler -> {
+                    try {
+                        return Optional.of(scheduler.next(request));
+                    } catch (StatusRuntimeException e) {
+                        if (e.getStatus().getCode() == Status.Code.NOT_FOUND) {
+                            return Optional.empty();
+                        }
+                        throw e;
+                    }
+                });
         try {
             return job.isEmpty() ? Optional.empty() : Optional.of(BlockJobCodec.decode(job.get()));
         } catch (IOException e) {

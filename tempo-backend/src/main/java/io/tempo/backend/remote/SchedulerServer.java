@@ -99,11 +99,10 @@ public final class SchedulerServer {
                                     ? jobs.nextIndexJob(request.getWorkerId())
                                     : jobs.next(request.getWorkerId());
                     return job.map(BlockJobCodec::encode)
-                            .orElseThrow(
-                                    () ->
-                                            Status.NOT_FOUND
-                                                    .withDescription("no jobs found")
-                                                    .asRuntimeException());
+                            .orElseThrow(() ->
+                                    Status.NOT_FOUND
+                                            .withDescription("no jobs found")
+                                            .asRuntimeException());
                 });
     }
 

@@ -416,10 +416,9 @@ final class ActiveScheduler {
             return Optional.of(commit);
         }
         long found = traces(job) - (block == null ? 0 : block.totalObjects());
-        stateStore.change(
-                state ->
-                        state.committing(commit)
-                                .with(job.redaction(), r -> r.withFound(Math.max(1, found))));
+        stateStore.change(state ->
+                state.committing(commit)
+                        .with(job.redaction(), r -> r.withFound(Math.max(1, found))));
         context.metrics().redacted(job.tenant(), false, Math.max(1, found));
         redactions.markClean(job.redaction(), job.output());
         redactions.replaced(job.inputs(), job.output());
@@ -438,10 +437,8 @@ final class ActiveScheduler {
         if (found == 0 || job.redaction() == null) {
             stateStore.changeNowStoreLater(state -> state.without(job));
         } else {
-            stateStore.change(
-                    state ->
-                            state.without(job)
-                                    .with(job.redaction(), r -> withFound(r, job, found)));
+            stateStore.change(state ->
+                    state.without(job).with(job.redaction(), r -> withFound(r, job, found)));
         }
         if (stateStore.state().openRedactions().stream()
                 .anyMatch(r -> r.dryRun() && r.id().equals(job.redaction()))) {
@@ -588,10 +585,9 @@ final class ActiveScheduler {
                 .filter(f -> f.failures() > 1)
                 .filter(f -> f.setsAside(now) || state.busy().contains(f.block()))
                 .filter(f -> context.blocks().blocks(f.tenant()).isLive(f.block()))
-                .map(
-                        f ->
-                                "%d jobs on block %s of tenant %s have failed, will retry: %s"
-                                        .formatted(f.failures(), f.block(), f.tenant(), f.reason()))
+                .map(f ->
+                        "%d jobs on block %s of tenant %s have failed, will retry: %s"
+                                .formatted(f.failures(), f.block(), f.tenant(), f.reason()))
                 .findFirst();
     }
 

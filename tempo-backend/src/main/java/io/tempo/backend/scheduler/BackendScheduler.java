@@ -378,11 +378,10 @@ public final class BackendScheduler implements JobSource, AutoCloseable {
         http.route()
                 .get("/status/backendscheduler")
                 .decorator(Access.OPERATOR)
-                .build(
-                        (ctx, request) ->
-                                HttpResponse.of(
-                                        () -> PlainText.of(HttpStatus.OK, status()),
-                                        ctx.blockingTaskExecutor()));
+                .build((ctx, request) ->
+                        HttpResponse.of(
+                                () -> PlainText.of(HttpStatus.OK, status()),
+                                ctx.blockingTaskExecutor()));
     }
 
     /** The text of the status page. */

@@ -46,9 +46,8 @@ final class CompactionRanges {
         Map<Long, Integer> bits = new HashMap<>();
         live.stream()
                 .collect(Collectors.groupingBy(block -> window(block, seconds)))
-                .forEach(
-                        (window, blocks) ->
-                                bits.put(window, bits(window * seconds, blocks, limits)));
+                .forEach((window, blocks) ->
+                        bits.put(window, bits(window * seconds, blocks, limits)));
         return new CompactionRanges(seconds, bits);
     }
 

@@ -179,10 +179,8 @@ final class MergeQueue {
     private void takeInFullMerges(TenantId tenant) {
         List<UUID> received =
                 context.blocks().blocks(tenant).live().stream()
-                        .filter(
-                                block ->
-                                        block.compactionLevel() == 0
-                                                && !takenIn.contains(block.blockId()))
+                        .filter(block ->
+                                block.compactionLevel() == 0 && !takenIn.contains(block.blockId()))
                         .sorted(Comparator.comparing(BlockMeta::endTime))
                         .map(BlockMeta::blockId)
                         .toList();

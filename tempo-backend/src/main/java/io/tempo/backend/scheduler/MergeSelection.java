@@ -202,15 +202,12 @@ final class MergeSelection {
             }
         }
         return groups.values().stream()
-                .flatMap(
-                        group ->
-                                merges(group, ORDER, limits, _ -> limits.minInputs()).stream()
-                                        .limit(1))
-                .map(
-                        inputs ->
-                                window(inputs.getFirst().endTime(), length) < closing
-                                        ? worthRewriting(inputs)
-                                        : inputs)
+                .flatMap(group ->
+                        merges(group, ORDER, limits, _ -> limits.minInputs()).stream().limit(1))
+                .map(inputs ->
+                        window(inputs.getFirst().endTime(), length) < closing
+                                ? worthRewriting(inputs)
+                                : inputs)
                 .filter(inputs -> inputs.size() >= limits.minInputs())
                 .toList();
     }

@@ -98,15 +98,14 @@ final class SchedulerStatusPage {
             } catch (IOException e) {
                 table.row(tenant, "?", "?", "?", "?", String.valueOf(e.getMessage()));
             }
-            groups.forEach(
-                    (expiry, blocks) ->
-                            table.row(
-                                    tenant,
-                                    number(blocks.size()),
-                                    number(context.sizes().of(blocks)),
-                                    ago(RetentionPlan.oldestFirst(blocks).getLast().endTime()),
-                                    retention.isHeld(expiry.hold()) ? "delayed" : "scheduled",
-                                    expiry.reason()));
+            groups.forEach((expiry, blocks) ->
+                    table.row(
+                            tenant,
+                            number(blocks.size()),
+                            number(context.sizes().of(blocks)),
+                            ago(RetentionPlan.oldestFirst(blocks).getLast().endTime()),
+                            retention.isHeld(expiry.hold()) ? "delayed" : "scheduled",
+                            expiry.reason()));
         }
         text.append(table);
     }
@@ -159,15 +158,14 @@ final class SchedulerStatusPage {
         TextTable table = new TextTable("KIND", "TENANT", "BLOCKS", "ENDED", "TOOK", "RESULT");
         finished.all().stream()
                 .limit(MAX_FINISHED)
-                .forEach(
-                        f ->
-                                table.row(
-                                        f.job().kind().text(),
-                                        f.job().tenant(),
-                                        f.job().inputs().size(),
-                                        ago(f.ended()),
-                                        seconds(Duration.between(f.job().began(), f.ended())),
-                                        (f.succeeded() ? "" : "failed: ") + f.outcome()));
+                .forEach(f ->
+                        table.row(
+                                f.job().kind().text(),
+                                f.job().tenant(),
+                                f.job().inputs().size(),
+                                ago(f.ended()),
+                                seconds(Duration.between(f.job().began(), f.ended())),
+                                (f.succeeded() ? "" : "failed: ") + f.outcome()));
         text.append(table);
     }
 

@@ -167,10 +167,8 @@ public final class BlockRewriter {
     }
 
     private DropFilter filter(BlockJob job, TraceChoice traces) throws IOException {
-        return traces.filter(
-                list ->
-                        TraceList.read(
-                                store.objects(), job.tenant(), list, id -> mayHave(job, id)));
+        return traces.filter(list ->
+                TraceList.read(store.objects(), job.tenant(), list, id -> mayHave(job, id)));
     }
 
     private boolean mayHave(BlockJob job, TraceId id) throws IOException {

@@ -190,18 +190,17 @@ class BackendWorkerTest {
     /** Lets each merge wait before its output until sixteen have got there. */
     private CountDownLatch meetBeforeWriting(CountDownLatch release) {
         CountDownLatch arrived = new CountDownLatch(16);
-        world.objects.failWhen(
-                (operation, key) -> {
-                    if (operation.equals("create") && key.endsWith(BlockStore.DATA)) {
-                        arrived.countDown();
-                        try {
-                            release.await();
-                        } catch (InterruptedException e) {
-                            Thread.currentThread().interrupt();
-                            throw new IOException("interrupted", e);
-                        }
-                    }
-                });
+        world.objects.failWhen((operation, key) -> {
+            if (operation.equals("create") && key.endsWith(BlockStore.DATA)) {
+                arrived.countDown();
+                try {
+                    release.await();
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                    throw new IOException("interrupted", e);
+                }
+            }
+        });
         return arrived;
     }
 
@@ -267,18 +266,17 @@ class BackendWorkerTest {
         server.turn();
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch never = new CountDownLatch(1);
-        world.objects.failWhen(
-                (operation, key) -> {
-                    if (operation.equals("create")) {
-                        begun.countDown();
-                        try {
-                            never.await();
-                        } catch (InterruptedException e) {
-                            Thread.currentThread().interrupt();
-                            throw new IOException("interrupted", e);
-                        }
-                    }
-                });
+        world.objects.failWhen((operation, key) -> {
+            if (operation.equals("create")) {
+                begun.countDown();
+                try {
+                    never.await();
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                    throw new IOException("interrupted", e);
+                }
+            }
+        });
         try (BackendWorker worker = worker(new Passing(), Duration.ofMillis(1))) {
             worker.start();
             begun.await();

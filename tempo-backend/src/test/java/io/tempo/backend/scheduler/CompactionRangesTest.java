@@ -101,9 +101,8 @@ final class CompactionRangesTest {
                 .contains(0, 1)
                 .isSorted();
         assertThat(merges)
-                .allMatch(
-                        inputs ->
-                                inputs.stream().map(BlockMeta::hashRange).distinct().count() == 1);
+                .allMatch(inputs ->
+                        inputs.stream().map(BlockMeta::hashRange).distinct().count() == 1);
     }
 
     private record Section(int partition, int number) {}
@@ -242,12 +241,9 @@ final class CompactionRangesTest {
                 joined +=
                         (double)
                                 own.stream()
-                                        .filter(
-                                                one ->
-                                                        own.contains(
-                                                                new Section(
-                                                                        one.partition,
-                                                                        one.number + 1)))
+                                        .filter(one ->
+                                                own.contains(
+                                                        new Section(one.partition, one.number + 1)))
                                         .count();
             }
             return joined / all;

@@ -40,13 +40,12 @@ class DeferredWritesTest {
     }
 
     private void onWriteOfTheState(Runnable action) {
-        world.objects.failWhen(
-                (operation, key) -> {
-                    if (operation.equals("putIf") && key.equals(BackendScheduler.STATE)) {
-                        writes.incrementAndGet();
-                        action.run();
-                    }
-                });
+        world.objects.failWhen((operation, key) -> {
+            if (operation.equals("putIf") && key.equals(BackendScheduler.STATE)) {
+                writes.incrementAndGet();
+                action.run();
+            }
+        });
     }
 
     @Test

@@ -294,10 +294,9 @@ class IndexingTest {
             world.block(new TenantId("t" + tenant), world.clock.instant().minus(DAY), 1);
         }
         server.turn();
-        world.objects.failWhen(
-                (operation, key) -> {
-                    throw new AssertionError(operation + " " + key);
-                });
+        world.objects.failWhen((operation, key) -> {
+            throw new AssertionError(operation + " " + key);
+        });
 
         assertThat(server.indexAll()).isEmpty();
     }
@@ -319,12 +318,11 @@ class IndexingTest {
         List<BlockMeta> other = day(4, 2);
         run(MINUTE);
         IndexEntry kept = published().fileOf(other.getFirst().blockId()).orElseThrow();
-        world.objects.failWhen(
-                (operation, key) -> {
-                    if (operation.equals("delete") && key.startsWith(IndexStore.FOLDER)) {
-                        throw new IOException("access denied");
-                    }
-                });
+        world.objects.failWhen((operation, key) -> {
+            if (operation.equals("delete") && key.startsWith(IndexStore.FOLDER)) {
+                throw new IOException("access denied");
+            }
+        });
         redact(1);
         run(MINUTE);
         run(HOUR.multipliedBy(2));
@@ -447,12 +445,11 @@ class IndexingTest {
         blocks.addAll(day(3, 2));
         run(MINUTE);
         String undeletable = stored().dayFiles().getFirst().key();
-        world.objects.failWhen(
-                (operation, key) -> {
-                    if (operation.equals("delete") && key.equals(undeletable)) {
-                        throw new IOException("access denied");
-                    }
-                });
+        world.objects.failWhen((operation, key) -> {
+            if (operation.equals("delete") && key.equals(undeletable)) {
+                throw new IOException("access denied");
+            }
+        });
         for (BlockMeta block : blocks) {
             server.store.delete(TENANT, block.blockId());
         }

@@ -99,12 +99,11 @@ class ManyBlocksTest {
         mergeMetas(server);
         assertThat(server.list.blocks(TENANT).compacted()).hasSize(blocks);
         AtomicInteger requests = new AtomicInteger();
-        world.objects.failWhen(
-                (operation, key) -> {
-                    if (key.matches("tenant/.*/.*") && !operation.equals("delete")) {
-                        requests.incrementAndGet();
-                    }
-                });
+        world.objects.failWhen((operation, key) -> {
+            if (key.matches("tenant/.*/.*") && !operation.equals("delete")) {
+                requests.incrementAndGet();
+            }
+        });
 
         pass(server, HOUR.multipliedBy(2));
 
@@ -123,12 +122,11 @@ class ManyBlocksTest {
         mergeMetas(server);
         String marker = BlockStore.key(TENANT, blocks.get(0), BlockStore.SUCCESSOR);
         String data = BlockStore.key(TENANT, blocks.get(1), BlockStore.DATA);
-        world.objects.failWhen(
-                (operation, key) -> {
-                    if (operation.equals("delete") && List.of(marker, data).contains(key)) {
-                        throw new IOException("locked");
-                    }
-                });
+        world.objects.failWhen((operation, key) -> {
+            if (operation.equals("delete") && List.of(marker, data).contains(key)) {
+                throw new IOException("locked");
+            }
+        });
 
         pass(server, HOUR.multipliedBy(2));
 

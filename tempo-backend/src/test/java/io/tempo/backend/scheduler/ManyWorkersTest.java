@@ -33,14 +33,12 @@ class ManyWorkersTest {
         Simulation.Server server = world.new Server("a");
         server.turn();
         AtomicInteger begun = new AtomicInteger();
-        world.objects.failWhen(
-                (operation, key) -> {
-                    if (operation.equals(slowOperation) && key.endsWith(name)) {
-                        begun.incrementAndGet();
-                        Eventually.until(
-                                "each has a request under way", () -> begun.get() >= WORKERS);
-                    }
-                });
+        world.objects.failWhen((operation, key) -> {
+            if (operation.equals(slowOperation) && key.endsWith(name)) {
+                begun.incrementAndGet();
+                Eventually.until("each has a request under way", () -> begun.get() >= WORKERS);
+            }
+        });
         Concurrently.forEach(
                 IntStream.range(0, WORKERS).boxed().toList(), WORKERS, _ -> server.work());
         assertThat(begun).hasValueGreaterThanOrEqualTo(WORKERS);

@@ -143,32 +143,30 @@ class MergeSelectionProperties {
                                 Arbitraries.integers().between(0, 9),
                                 Arbitraries.integers().between(1, 50),
                                 Arbitraries.integers().between(1, 50))
-                        .as(
-                                (minutes, level, traces, size) ->
-                                        Metas.meta(
-                                                new UUID(0, 0),
-                                                "vParquet5",
-                                                NOW.minus(Duration.ofMinutes(minutes)),
-                                                level,
-                                                traces,
-                                                size));
+                        .as((minutes, level, traces, size) ->
+                                Metas.meta(
+                                        new UUID(0, 0),
+                                        "vParquet5",
+                                        NOW.minus(Duration.ofMinutes(minutes)),
+                                        level,
+                                        traces,
+                                        size));
         return block.list()
                 .ofMaxSize(60)
-                .map(
-                        blocks -> {
-                            List<BlockMeta> numbered = new ArrayList<>();
-                            for (BlockMeta b : blocks) {
-                                numbered.add(
-                                        Metas.meta(
-                                                new UUID(0, numbered.size()),
-                                                b.format(),
-                                                b.endTime(),
-                                                b.compactionLevel(),
-                                                b.totalObjects(),
-                                                b.size()));
-                            }
-                            return numbered;
-                        });
+                .map(blocks -> {
+                    List<BlockMeta> numbered = new ArrayList<>();
+                    for (BlockMeta b : blocks) {
+                        numbered.add(
+                                Metas.meta(
+                                        new UUID(0, numbered.size()),
+                                        b.format(),
+                                        b.endTime(),
+                                        b.compactionLevel(),
+                                        b.totalObjects(),
+                                        b.size()));
+                    }
+                    return numbered;
+                });
     }
 
     @Provide
@@ -179,9 +177,7 @@ class MergeSelectionProperties {
                         Arbitraries.integers().between(2, 3),
                         Arbitraries.integers().between(3, 6),
                         Arbitraries.integers().between(0, 6))
-                .as(
-                        (traces, bytes, min, max, level) ->
-                                new MergeLimits(
-                                        Duration.ofHours(1), traces, bytes, min, max, level));
+                .as((traces, bytes, min, max, level) ->
+                        new MergeLimits(Duration.ofHours(1), traces, bytes, min, max, level));
     }
 }

@@ -340,12 +340,11 @@ class RedactionTest {
         simulation.block(1, 11);
         Simulation.Server server = ready();
         Redaction redaction = submit(server, ids(2), false);
-        simulation.objects.failWhen(
-                (operation, key) -> {
-                    if (operation.equals("rename")) {
-                        throw new IOException("the store is away");
-                    }
-                });
+        simulation.objects.failWhen((operation, key) -> {
+            if (operation.equals("rename")) {
+                throw new IOException("the store is away");
+            }
+        });
         run(server);
         assertThat(now(server, redaction).state()).isEqualTo(State.REWRITING);
 
@@ -384,12 +383,11 @@ class RedactionTest {
     }
 
     private void failListings() {
-        simulation.objects.failWhen(
-                (operation, key) -> {
-                    if (operation.equals("list") && key.equals("tenant/")) {
-                        throw new IOException("no answer for " + key);
-                    }
-                });
+        simulation.objects.failWhen((operation, key) -> {
+            if (operation.equals("list") && key.equals("tenant/")) {
+                throw new IOException("no answer for " + key);
+            }
+        });
     }
 
     /** A poll tolerates the failure of one tenant among several. */
@@ -450,12 +448,11 @@ class RedactionTest {
     void aFileThatCannotBeDeletedKeepsItOpen() throws IOException {
         String data = BlockStore.key(TENANT, simulation.block(1, 11).blockId(), BlockStore.DATA);
         Simulation.Server server = ready();
-        simulation.objects.failWhen(
-                (operation, key) -> {
-                    if (operation.equals("delete") && key.equals(data)) {
-                        throw new IOException("no permission for " + key);
-                    }
-                });
+        simulation.objects.failWhen((operation, key) -> {
+            if (operation.equals("delete") && key.equals(data)) {
+                throw new IOException("no permission for " + key);
+            }
+        });
 
         Redaction redaction = submit(server, ids(2), false);
         runForHours(server);

@@ -146,12 +146,11 @@ class RetentionMistakesTest {
     void anUnreadableMarkerDoesNotEndTheDelay() throws IOException {
         storeBlocks();
         restart(TYPO);
-        world.objects.failWhen(
-                (operation, key) -> {
-                    if (key.endsWith(BlockFiles.EXPIRED)) {
-                        throw new IOException("no answer for " + key);
-                    }
-                });
+        world.objects.failWhen((operation, key) -> {
+            if (key.endsWith(BlockFiles.EXPIRED)) {
+                throw new IOException("no answer for " + key);
+            }
+        });
         restart(TYPO);
         world.objects.heal();
         run(5);

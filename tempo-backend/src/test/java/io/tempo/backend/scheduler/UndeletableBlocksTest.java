@@ -128,12 +128,11 @@ class UndeletableBlocksTest {
         pass(3);
         BlockMeta received = world.block(11);
         pass(1);
-        world.objects.failWhen(
-                (operation, key) -> {
-                    if (operation.startsWith("put") && key.contains("deleted")) {
-                        throw new IOException("access denied");
-                    }
-                });
+        world.objects.failWhen((operation, key) -> {
+            if (operation.startsWith("put") && key.contains("deleted")) {
+                throw new IOException("access denied");
+            }
+        });
         world.policies.put(TENANT, Simulation.keepFor(HOUR, "block_retention"));
 
         pass(28);
@@ -206,12 +205,11 @@ class UndeletableBlocksTest {
     }
 
     private void fail(String failing, String prefix) {
-        world.objects.failWhen(
-                (operation, key) -> {
-                    if (operation.equals(failing) && key.startsWith(prefix)) {
-                        throw new IOException("access to " + key + " is denied");
-                    }
-                });
+        world.objects.failWhen((operation, key) -> {
+            if (operation.equals(failing) && key.startsWith(prefix)) {
+                throw new IOException("access to " + key + " is denied");
+            }
+        });
     }
 
     private List<BlockMeta> stored(BlockMeta... blocks) throws IOException {

@@ -80,9 +80,8 @@ final class Tags {
 
     List<KeyValue> toOtlp() {
         List<KeyValue> attributes = new ArrayList<>(values.size());
-        values.forEach(
-                (key, value) ->
-                        attributes.add(KeyValue.newBuilder().setKey(key).setValue(value).build()));
+        values.forEach((key, value) ->
+                attributes.add(KeyValue.newBuilder().setKey(key).setValue(value).build()));
         return attributes;
     }
 }

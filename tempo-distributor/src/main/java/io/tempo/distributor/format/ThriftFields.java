@@ -137,11 +137,10 @@ final class ThriftFields extends FieldReader {
             throw malformed("this required field is missing");
         }
         open.pop();
-        return read(
-                () -> {
-                    protocol.readStructEnd();
-                    return false;
-                });
+        return read(() -> {
+            protocol.readStructEnd();
+            return false;
+        });
     }
 
     /** The id of the current field. */
@@ -191,11 +190,10 @@ final class ThriftFields extends FieldReader {
     }
 
     void skip() throws RequestException {
-        read(
-                () -> {
-                    TProtocolUtil.skip(protocol, type, MAX_SKIPPED_DEPTH);
-                    return null;
-                });
+        read(() -> {
+            TProtocolUtil.skip(protocol, type, MAX_SKIPPED_DEPTH);
+            return null;
+        });
     }
 
     /** Checks that nothing follows the message: it would be lost. */

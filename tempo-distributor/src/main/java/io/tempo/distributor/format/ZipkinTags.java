@@ -126,14 +126,13 @@ final class ZipkinTags {
         ByteString span = OtlpIds.fromHex(parts[1], OtlpIds.SPAN_BYTES);
         return attributes(parts[3])
                 .filter(attributes -> trace != null && span != null)
-                .map(
-                        attributes ->
-                                Span.Link.newBuilder()
-                                        .setTraceId(trace)
-                                        .setSpanId(span)
-                                        .setTraceState(parts[2])
-                                        .addAllAttributes(attributes.values)
-                                        .setDroppedAttributesCount(attributes.dropped));
+                .map(attributes ->
+                        Span.Link.newBuilder()
+                                .setTraceId(trace)
+                                .setSpanId(span)
+                                .setTraceState(parts[2])
+                                .addAllAttributes(attributes.values)
+                                .setDroppedAttributesCount(attributes.dropped));
     }
 
     private static Optional<Attributes> attributes(String text) {

@@ -52,14 +52,13 @@ final class ZipkinV2Span {
         Tags resource = new Tags();
         resource.putText("service.name", local.serviceName());
         Tags attributes = new Tags();
-        tags.forEach(
-                (key, text) -> {
-                    if (ZipkinTags.RESOURCE_KEYS.contains(key)) {
-                        resource.put(key, Tags.value(text));
-                    } else {
-                        attributes.put(key, ZipkinTags.value(text, parseStringTags));
-                    }
-                });
+        tags.forEach((key, text) -> {
+            if (ZipkinTags.RESOURCE_KEYS.contains(key)) {
+                resource.put(key, Tags.value(text));
+            } else {
+                attributes.put(key, ZipkinTags.value(text, parseStringTags));
+            }
+        });
         local.putAsLocal(attributes);
         remote.putAsRemote(attributes);
         if (startNanos == 0) {

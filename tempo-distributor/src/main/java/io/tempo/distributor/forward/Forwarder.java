@@ -47,9 +47,8 @@ final class Forwarder implements AutoCloseable {
         }
         connections = connections(key, grpc.tls());
         SessionProtocol protocol = grpc.tls().insecure() ? SessionProtocol.H2C : SessionProtocol.H2;
-        addresses.forEach(
-                (address, server) ->
-                        exporters.add(new OtlpExporter(address, protocol, server, connections)));
+        addresses.forEach((address, server) ->
+                exporters.add(new OtlpExporter(address, protocol, server, connections)));
     }
 
     private static Endpoint endpoint(String key, String address) throws IOException {

@@ -56,11 +56,10 @@ final class OtlpExporter {
     /** Sends a request; a failure is part of the result. */
     CompletableFuture<ForwardResult> export(TenantId tenant, byte[] request) {
         return call(tenant, request)
-                .exceptionallyCompose(
-                        failure ->
-                                retryDelay(cause(failure))
-                                        .map(delay -> retry(delay, tenant, request))
-                                        .orElseGet(() -> CompletableFuture.failedFuture(failure)))
+                .exceptionallyCompose(failure ->
+                        retryDelay(cause(failure))
+                                .map(delay -> retry(delay, tenant, request))
+                                .orElseGet(() -> CompletableFuture.failedFuture(failure)))
                 .handle((answer, failure) -> failure == null ? accepted(answer) : failed(failure));
     }
 

@@ -268,13 +268,10 @@ final class OttlParser {
         Value target = sum();
         require(",");
         Predicate<String> test = testOfArgument.apply(string());
-        return Value.condition(
-                item -> {
-                    Object value = target.at.apply(item);
-                    return value != null
-                            && !(value instanceof AnyValue)
-                            && test.test(value.toString());
-                });
+        return Value.condition(item -> {
+            Object value = target.at.apply(item);
+            return value != null && !(value instanceof AnyValue) && test.test(value.toString());
+        });
     }
 
     /** Null if there is no such path. */

@@ -181,19 +181,18 @@ final class TenantUsage {
 
     /** Adds the series to a counter. */
     synchronized void addTo(CounterSnapshot.Builder counter, TenantId tenant) {
-        series.forEach(
-                (values, counted) ->
-                        counter.dataPoint(
-                                CounterDataPointSnapshot.builder()
-                                        .labels(
-                                                Labels.of(labels, values)
-                                                        .merge(
-                                                                Labels.of(
-                                                                        "tenant",
-                                                                        tenant.value(),
-                                                                        "tracker",
-                                                                        "cost-attribution")))
-                                        .value((double) counted.bytes)
-                                        .build()));
+        series.forEach((values, counted) ->
+                counter.dataPoint(
+                        CounterDataPointSnapshot.builder()
+                                .labels(
+                                        Labels.of(labels, values)
+                                                .merge(
+                                                        Labels.of(
+                                                                "tenant",
+                                                                tenant.value(),
+                                                                "tracker",
+                                                                "cost-attribution")))
+                                .value((double) counted.bytes)
+                                .build()));
     }
 }

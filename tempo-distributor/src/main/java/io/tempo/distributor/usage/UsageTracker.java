@@ -111,12 +111,11 @@ public final class UsageTracker implements SpanSink {
     public String page(Predicate<TenantId> shown) {
         sweep(clock.millis());
         CounterSnapshot.Builder counter = CounterSnapshot.builder().name(METRIC);
-        tenants.forEach(
-                (tenant, usage) -> {
-                    if (shown.test(tenant)) {
-                        usage.addTo(counter, tenant);
-                    }
-                });
+        tenants.forEach((tenant, usage) -> {
+            if (shown.test(tenant)) {
+                usage.addTo(counter, tenant);
+            }
+        });
         PrometheusMeterRegistry page = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         page.getPrometheusRegistry().register((Collector) counter::build);
         return page.scrape();

@@ -191,11 +191,10 @@ class DecoderProperties {
     void theFieldsOfOneSpanAreBounded() {
         String json =
                 "[{\"annotations\":[" + "{},".repeat(FieldReader.MAX_SPAN_FIELDS / 2) + "{}]}]";
-        assertThatThrownBy(
-                        () ->
-                                Decoding.otlp(
-                                        new ZipkinJson(false, false),
-                                        json.getBytes(StandardCharsets.UTF_8)))
+        assertThatThrownBy(() ->
+                        Decoding.otlp(
+                                new ZipkinJson(false, false),
+                                json.getBytes(StandardCharsets.UTF_8)))
                 .hasMessageEndingWith("a span has more than 500000 fields");
     }
 }

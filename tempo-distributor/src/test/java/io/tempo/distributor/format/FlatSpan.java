@@ -33,11 +33,8 @@ public record FlatSpan(Map<String, Object> resource, InstrumentationScope scope,
                 Map<String, Object> attributes = values(resource.getResource().getAttributesList());
                 for (ScopeSpans scope : resource.getScopeSpansList()) {
                     scope.getSpansList()
-                            .forEach(
-                                    span ->
-                                            spans.add(
-                                                    new FlatSpan(
-                                                            attributes, scope.getScope(), span)));
+                            .forEach(span ->
+                                    spans.add(new FlatSpan(attributes, scope.getScope(), span)));
                 }
             }
         } catch (InvalidProtocolBufferException e) {

@@ -112,15 +112,14 @@ class MappingTest {
                           {"key": "lc", "value": "pool"}]
                         """);
         assertThat(spans)
-                .extracting(
-                        s ->
-                                List.of(
-                                        s.resource().get("service.name"),
-                                        s.span().getKindValue(),
-                                        s.span().getStartTimeUnixNano(),
-                                        s.span().getEndTimeUnixNano(),
-                                        s.span().getStatus().getCodeValue(),
-                                        s.attributes()))
+                .extracting(s ->
+                        List.of(
+                                s.resource().get("service.name"),
+                                s.span().getKindValue(),
+                                s.span().getStartTimeUnixNano(),
+                                s.span().getEndTimeUnixNano(),
+                                s.span().getStatus().getCodeValue(),
+                                s.attributes()))
                 .containsExactly(
                         List.of("cart", 2, 12_000L, 15_000L, 2, Map.of("http.status_code", "503")),
                         List.of("web", 3, 10_000L, 19_000L, 0, Map.of("component", "pool")));

@@ -193,11 +193,10 @@ class TraceFileTest {
                         utf8(OTLP.substring(0, 60)), "malformed JSON at line 1",
                         utf8(OTLP + "\n{oops}\n" + OTLP), "malformed JSON at line 2",
                         gzip(utf8(" ".repeat(2 << 20))), "more than 1048576 bytes")
-                .forEach(
-                        (file, reason) ->
-                                assertThatThrownBy(() -> read(file))
-                                        .isInstanceOf(RequestException.class)
-                                        .hasMessageContaining(reason));
+                .forEach((file, reason) ->
+                        assertThatThrownBy(() -> read(file))
+                                .isInstanceOf(RequestException.class)
+                                .hasMessageContaining(reason));
     }
 
     /** The zeros make Jackson take it for UTF-32. */

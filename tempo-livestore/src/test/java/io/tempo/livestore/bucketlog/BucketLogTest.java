@@ -98,12 +98,11 @@ class BucketLogTest {
     private CountDownLatch hang(int writes) {
         CountDownLatch end = new CountDownLatch(1);
         AtomicInteger left = new AtomicInteger(writes);
-        store.failWhen(
-                (operation, _) -> {
-                    if (operation.equals("putIf") && left.getAndDecrement() > 0) {
-                        Eventually.until("the write may go on", () -> end.getCount() == 0);
-                    }
-                });
+        store.failWhen((operation, _) -> {
+            if (operation.equals("putIf") && left.getAndDecrement() > 0) {
+                Eventually.until("the write may go on", () -> end.getCount() == 0);
+            }
+        });
         return end;
     }
 
@@ -169,10 +168,9 @@ class BucketLogTest {
         BucketLog log = log(Duration.ZERO);
         LogRecord record = record(10);
         log.append(record);
-        store.loseAnswerWhen(
-                (_, _) -> {
-                    throw new IOException("timeout");
-                });
+        store.loseAnswerWhen((_, _) -> {
+            throw new IOException("timeout");
+        });
         assertThatThrownBy(log::sync).hasMessage("timeout");
         store.heal();
         log.sync();
@@ -186,19 +184,18 @@ class BucketLogTest {
         BucketLog log = log(Duration.ZERO);
         LogRecord kept = record(10);
         FaultyObjectStore slow = new FaultyObjectStore(bucket);
-        slow.failWhen(
-                (operation, _) -> {
-                    if (operation.equals("putIf")) {
-                        // Between the listing and the seal, object 0 is written and deleted.
-                        slow.heal();
-                        LogRecord flushed = record(10);
-                        log.append(flushed);
-                        log.sync();
-                        log.release(List.of(flushed.segment()));
-                        log.append(kept);
-                        log.trim();
-                    }
-                });
+        slow.failWhen((operation, _) -> {
+            if (operation.equals("putIf")) {
+                // Between the listing and the seal, object 0 is written and deleted.
+                slow.heal();
+                LogRecord flushed = record(10);
+                log.append(flushed);
+                log.sync();
+                log.release(List.of(flushed.segment()));
+                log.append(kept);
+                log.trim();
+            }
+        });
         SealedLog.seal(slow, id);
 
         log.append(record(10));

@@ -164,13 +164,12 @@ public final class LogReader implements AutoCloseable {
     public Optional<String> unreadyReason() {
         SpanLogReader now = reader;
         return thread.problem()
-                .or(
-                        () ->
-                                now != null && now.joined()
-                                        ? Optional.empty()
-                                        : Optional.of(
-                                                "group %s has not assigned partitions to this instance yet"
-                                                        .formatted(settings.group())));
+                .or(() ->
+                        now != null && now.joined()
+                                ? Optional.empty()
+                                : Optional.of(
+                                        "group %s has not assigned partitions to this instance yet"
+                                                .formatted(settings.group())));
     }
 
     /** Completes with a one-line reason if the reader fails permanently. */
@@ -239,12 +238,11 @@ public final class LogReader implements AutoCloseable {
 
     /** Polls once, for at most half a second. */
     private void step(SpanLogReader from) throws InterruptedException {
-        partitions.forEach(
-                (partition, reading) -> {
-                    if (reading.oldestOffset.isEmpty()) {
-                        reading.oldestOffset = findStart(from, partition, reading);
-                    }
-                });
+        partitions.forEach((partition, reading) -> {
+            if (reading.oldestOffset.isEmpty()) {
+                reading.oldestOffset = findStart(from, partition, reading);
+            }
+        });
         try {
             // Records wait only for their look-back, which goes on between polls.
             from.poll(
@@ -253,15 +251,13 @@ public final class LogReader implements AutoCloseable {
                             : POLL_DURING_LOOK_BACK);
         } catch (OffsetOutOfRangeException e) {
             from.beginAnew(e.partitions());
-            partitions.forEach(
-                    (partition, reading) -> {
-                        Long lost = e.offsetOutOfRangePartitions().get(partition.topicPartition());
-                        if (lost != null) {
-                            reading.lostOffset = OptionalLong.of(lost);
-                            reading.divergence =
-                                    LogPositions.divergence(e, partition.topicPartition());
-                        }
-                    });
+            partitions.forEach((partition, reading) -> {
+                Long lost = e.offsetOutOfRangePartitions().get(partition.topicPartition());
+                if (lost != null) {
+                    reading.lostOffset = OptionalLong.of(lost);
+                    reading.divergence = LogPositions.divergence(e, partition.topicPartition());
+                }
+            });
         }
         partitions.forEach((partition, reading) -> lookBack(from, partition, reading));
         takeAll();
@@ -287,11 +283,10 @@ public final class LogReader implements AutoCloseable {
             OffsetAndMetadata committed = from.committed(partition);
             OffsetAndMetadata start =
                     reading.divergence
-                            .or(
-                                    () ->
-                                            Optional.ofNullable(committed)
-                                                    .filter(at -> at.offset() > oldestOffset)
-                                                    .map(at -> from.intactUpTo(partition, at)))
+                            .or(() ->
+                                    Optional.ofNullable(committed)
+                                            .filter(at -> at.offset() > oldestOffset)
+                                            .map(at -> from.intactUpTo(partition, at)))
                             .filter(at -> at.offset() > oldestOffset)
                             .orElse(new OffsetAndMetadata(oldestOffset));
             if (lost.isPresent() || committed != null) {
@@ -356,9 +351,8 @@ public final class LogReader implements AutoCloseable {
             if (repeats.add(record)) {
                 decoder.decode(record)
                         .filter(decoded -> !decoded.content().skipMetricsGeneration())
-                        .ifPresent(
-                                decoded ->
-                                        generator.add(decoded.tenant(), decoded.content().spans()));
+                        .ifPresent(decoded ->
+                                generator.add(decoded.tenant(), decoded.content().spans()));
             } else {
                 repeatedRecords.increment();
             }

@@ -97,14 +97,13 @@ final class FilterPolicies {
 
     private static void add(
             Optional<FilterPolicyConfig.Match> match, List<Condition[]> to, AttributeKeys keys) {
-        match.ifPresent(
-                m -> {
-                    boolean regex = m.matchType().equals("regex");
-                    to.add(
-                            m.attributes().stream()
-                                    .map(a -> condition(a, regex, keys))
-                                    .toArray(Condition[]::new));
-                });
+        match.ifPresent(m -> {
+            boolean regex = m.matchType().equals("regex");
+            to.add(
+                    m.attributes().stream()
+                            .map(a -> condition(a, regex, keys))
+                            .toArray(Condition[]::new));
+        });
     }
 
     private static Condition condition(AttributeMatch match, boolean regex, AttributeKeys keys) {

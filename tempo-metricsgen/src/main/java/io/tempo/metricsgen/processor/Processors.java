@@ -77,12 +77,11 @@ public final class Processors implements AutoCloseable {
             }
         }
         span.end();
-        registry.tidyTexts(
-                texts -> {
-                    if (serviceGraphs != null) {
-                        serviceGraphs.markTexts(texts);
-                    }
-                });
+        registry.tidyTexts(texts -> {
+            if (serviceGraphs != null) {
+                serviceGraphs.markTexts(texts);
+            }
+        });
     }
 
     private void resource(SpanFields span) {

@@ -42,14 +42,13 @@ final class UnmatchedSpans {
     /** The services with most such spans first. */
     List<UnmatchedService> list(SymbolTable texts) {
         List<UnmatchedService> all = new ArrayList<>();
-        sides.forEach(
-                (side, seen) ->
-                        all.add(
-                                new UnmatchedService(
-                                        texts.text(side.service()),
-                                        side.client(),
-                                        seen.spans(),
-                                        seen.last())));
+        sides.forEach((side, seen) ->
+                all.add(
+                        new UnmatchedService(
+                                texts.text(side.service()),
+                                side.client(),
+                                seen.spans(),
+                                seen.last())));
         all.sort(Comparator.comparingLong(UnmatchedService::spans).reversed());
         return all;
     }

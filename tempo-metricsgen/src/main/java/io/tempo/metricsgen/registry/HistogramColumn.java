@@ -167,10 +167,8 @@ public final class HistogramColumn extends MetricColumn {
             }
         }
         settings.nativeBuckets()
-                .ifPresent(
-                        s ->
-                                sink.histogram(
-                                        labels.of(nameText), NativeCounts.nothing(s), List.of()));
+                .ifPresent(s ->
+                        sink.histogram(labels.of(nameText), NativeCounts.nothing(s), List.of()));
     }
 
     @Override

@@ -95,11 +95,10 @@ final class LabelLimiter {
     void clear() {
         known = new HashIndex(0);
         labels.values()
-                .forEach(
-                        label -> {
-                            label.values = 0;
-                            label.wanted.clear();
-                        });
+                .forEach(label -> {
+                    label.values = 0;
+                    label.wanted.clear();
+                });
     }
 
     private static long key(int name, int value) {

@@ -708,11 +708,10 @@ public final class Registry implements AutoCloseable {
         Map<String, LabelCounts> counts = new TreeMap<>();
         labelLimiter
                 .labels()
-                .forEach(
-                        (name, label) ->
-                                counts.put(
-                                        texts.text(name),
-                                        new LabelCounts(label.replaced(), label.wanted())));
+                .forEach((name, label) ->
+                        counts.put(
+                                texts.text(name),
+                                new LabelCounts(label.replaced(), label.wanted())));
         return counts;
     }
 

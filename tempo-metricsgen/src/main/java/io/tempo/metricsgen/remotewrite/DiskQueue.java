@@ -167,18 +167,17 @@ final class DiskQueue {
     /** Removes a request from the queue. */
     synchronized void done(QueuedRequest request) {
         segment(request)
-                .ifPresent(
-                        segment -> {
-                            try {
-                                segment.done(request);
-                            } catch (IOException e) {
-                                log.warn(
-                                        "Cannot update the remote write queue; samples may be sent"
-                                                + " again after a restart: {}",
-                                        FileFailure.describe(e));
-                            }
-                            removeIfDone(segment);
-                        });
+                .ifPresent(segment -> {
+                    try {
+                        segment.done(request);
+                    } catch (IOException e) {
+                        log.warn(
+                                "Cannot update the remote write queue; samples may be sent"
+                                        + " again after a restart: {}",
+                                FileFailure.describe(e));
+                    }
+                    removeIfDone(segment);
+                });
     }
 
     private Optional<QueueSegment> segment(QueuedRequest request) {

@@ -188,12 +188,11 @@ final class WriteEndpoint implements AutoCloseable {
         config.headers().forEach((header, value) -> headers.set(header, value.value()));
         tenantHeaders
                 .apply(tenant)
-                .forEach(
-                        (header, value) -> {
-                            if (!ExtraHeaders.belongsToProtocol(header)) {
-                                headers.set(header, value.value());
-                            }
-                        });
+                .forEach((header, value) -> {
+                    if (!ExtraHeaders.belongsToProtocol(header)) {
+                        headers.set(header, value.value());
+                    }
+                });
         extraHeaders.addTo(headers);
         headers.set(HttpHeaderNames.CONTENT_ENCODING, "snappy")
                 .set(HttpHeaderNames.CONTENT_TYPE, format.contentType)

@@ -95,17 +95,14 @@ public final class ScrapePage {
         response.write(headers.build());
         Thread.ofVirtual()
                 .name("scrape-page")
-                .start(
-                        () ->
-                                write(
-                                        response,
-                                        gzip,
-                                        out ->
-                                                series.accept(
-                                                        format.page(
-                                                                out,
-                                                                ClassicNames.label(
-                                                                        traceIdLabel)))));
+                .start(() ->
+                        write(
+                                response,
+                                gzip,
+                                out ->
+                                        series.accept(
+                                                format.page(
+                                                        out, ClassicNames.label(traceIdLabel)))));
         return response;
     }
 

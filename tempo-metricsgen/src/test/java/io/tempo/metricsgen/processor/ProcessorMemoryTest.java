@@ -110,14 +110,13 @@ class ProcessorMemoryTest {
         run.later(30).processors.close();
 
         assertThat(run.moments())
-                .anyMatch(
-                        moment ->
-                                moment.values()
-                                                .getOrDefault(
-                                                        REQUESTS
-                                                                + "{client=\"web\",connection_type=\"virtual_node\",server=\"bank\"}",
-                                                        0.0)
-                                        == 1);
+                .anyMatch(moment ->
+                        moment.values()
+                                        .getOrDefault(
+                                                REQUESTS
+                                                        + "{client=\"web\",connection_type=\"virtual_node\",server=\"bank\"}",
+                                                0.0)
+                                == 1);
     }
 
     @Test

@@ -62,10 +62,9 @@ class RegistryProperties {
             // that was.
             Map<String, Double> values = new TreeMap<>(kept.last().values());
             expected.entrySet()
-                    .removeIf(
-                            e ->
-                                    e.getValue().updated < now - STALE_MILLIS
-                                            && !values.containsKey(e.getKey()));
+                    .removeIf(e ->
+                            e.getValue().updated < now - STALE_MILLIS
+                                    && !values.containsKey(e.getKey()));
             Map<String, Double> wanted = new TreeMap<>();
             expected.forEach((series, e) -> wanted.put(series, e.value));
             assertThat(values).isEqualTo(wanted);

@@ -44,10 +44,8 @@ class DiskQueueTest {
 
     private static List<String> bodies(DiskQueue queue, List<QueuedRequest> requests) {
         return requests.stream()
-                .map(
-                        request ->
-                                new String(
-                                        queue.body(request).orElseThrow(), StandardCharsets.UTF_8))
+                .map(request ->
+                        new String(queue.body(request).orElseThrow(), StandardCharsets.UTF_8))
                 .toList();
     }
 
@@ -57,11 +55,10 @@ class DiskQueueTest {
         for (var taken = queue.take(3); !taken.isEmpty(); taken = queue.take(3)) {
             for (QueuedRequest request : taken) {
                 queue.body(request)
-                        .ifPresent(
-                                body -> {
-                                    all.add(new String(body, StandardCharsets.UTF_8));
-                                    queue.done(request);
-                                });
+                        .ifPresent(body -> {
+                            all.add(new String(body, StandardCharsets.UTF_8));
+                            queue.done(request);
+                        });
             }
         }
         return all;

@@ -34,15 +34,14 @@ class KillTest {
     void whatWasWrittenSurvivesTheKillOfTheProcess(@TempDir Path folder) throws IOException {
         try (FakeReceiver receiver = new FakeReceiver()) {
             Queue<Long> stored = new ConcurrentLinkedQueue<>();
-            receiver.answer(
-                    request -> {
-                        long time = request.series().getFirst().timeMillis();
-                        if (time > 30) {
-                            return HttpResponse.of(HttpStatus.SERVICE_UNAVAILABLE);
-                        }
-                        stored.add(time);
-                        return HttpResponse.of(HttpStatus.OK);
-                    });
+            receiver.answer(request -> {
+                long time = request.series().getFirst().timeMillis();
+                if (time > 30) {
+                    return HttpResponse.of(HttpStatus.SERVICE_UNAVAILABLE);
+                }
+                stored.add(time);
+                return HttpResponse.of(HttpStatus.OK);
+            });
             String keys = "url: '" + receiver.url() + "'";
             long last = 0;
             try (ChildJvm process =
@@ -55,11 +54,10 @@ class KillTest {
                     last = Long.parseLong(line.group(1));
                 }
             }
-            receiver.answer(
-                    request -> {
-                        stored.add(request.series().getFirst().timeMillis());
-                        return HttpResponse.of(HttpStatus.OK);
-                    });
+            receiver.answer(request -> {
+                stored.add(request.series().getFirst().timeMillis());
+                return HttpResponse.of(HttpStatus.OK);
+            });
 
             long written = last;
             try (var _ =

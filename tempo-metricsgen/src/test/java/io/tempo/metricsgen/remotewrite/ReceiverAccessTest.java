@@ -100,20 +100,17 @@ class ReceiverAccessTest {
     @Test
     void keepsAnOAuthTokenUntilItIsRejected() throws IOException {
         try (FakeReceiver receiver =
-                new FakeReceiver(
-                        server ->
-                                server.service(
-                                        "/token",
-                                        (context, request) ->
-                                                HttpResponse.of(
-                                                        request.aggregate()
-                                                                .thenApply(this::issue))))) {
-            receiver.answer(
-                    request ->
-                            HttpResponse.of(
-                                    receiver.requests().size() == 3
-                                            ? HttpStatus.UNAUTHORIZED
-                                            : HttpStatus.OK));
+                new FakeReceiver(server ->
+                        server.service(
+                                "/token",
+                                (context, request) ->
+                                        HttpResponse.of(
+                                                request.aggregate().thenApply(this::issue))))) {
+            receiver.answer(request ->
+                    HttpResponse.of(
+                            receiver.requests().size() == 3
+                                    ? HttpStatus.UNAUTHORIZED
+                                    : HttpStatus.OK));
 
             send(
                     4,
@@ -209,11 +206,10 @@ class ReceiverAccessTest {
                 (_, request) ->
                         HttpResponse.of(
                                 request.aggregate()
-                                        .thenApply(
-                                                whole -> {
-                                                    asked.add(whole);
-                                                    return HttpResponse.of(credentials);
-                                                }));
+                                        .thenApply(whole -> {
+                                            asked.add(whole);
+                                            return HttpResponse.of(credentials);
+                                        }));
         try (FakeReceiver receiver = new FakeReceiver();
                 Server sts =
                         Server.builder()

@@ -107,26 +107,24 @@ class RemoteWriteTest {
         assertThat(request.header("authorization")).isNull();
         assertThat(request.series())
                 .singleElement()
-                .satisfies(
-                        series -> {
-                            assertThat(series.labels())
-                                    .containsEntry("__name__", "calls_total")
-                                    .containsEntry("n", "7");
-                            assertThat(series.value()).isEqualTo(7);
-                            assertThat(series.timeMillis()).isEqualTo(1234);
-                        });
+                .satisfies(series -> {
+                    assertThat(series.labels())
+                            .containsEntry("__name__", "calls_total")
+                            .containsEntry("n", "7");
+                    assertThat(series.value()).isEqualTo(7);
+                    assertThat(series.timeMillis()).isEqualTo(1234);
+                });
         awaitCounted("samples_total", 1);
     }
 
     @Test
     void sendsVersion2WhereConfigured() throws IOException {
-        receiver.answer(
-                request ->
-                        HttpResponse.of(
-                                ResponseHeaders.of(
-                                        HttpStatus.NO_CONTENT,
-                                        "X-Prometheus-Remote-Write-Samples-Written",
-                                        request.series().size())));
+        receiver.answer(request ->
+                HttpResponse.of(
+                        ResponseHeaders.of(
+                                HttpStatus.NO_CONTENT,
+                                "X-Prometheus-Remote-Write-Samples-Written",
+                                request.series().size())));
         write(
                 open(toReceiver("protobuf_message: io.prometheus.write.v2.Request")).sink(TENANT),
                 1,
@@ -179,25 +177,24 @@ class RemoteWriteTest {
         AtomicInteger attempts = new AtomicInteger();
         CountDownLatch allWritten = new CountDownLatch(1);
         CountDownLatch twoOfTheSecond = new CountDownLatch(2);
-        receiver.answer(
-                request -> {
-                    most.accumulateAndGet(underWay.incrementAndGet(), Math::max);
-                    try {
-                        allWritten.await();
-                        if (request.series().getFirst().timeMillis() == 2) {
-                            twoOfTheSecond.countDown();
-                            twoOfTheSecond.await();
-                        }
-                        return HttpResponse.of(
-                                attempts.incrementAndGet() % 7 == 0
-                                        ? HttpStatus.BAD_GATEWAY
-                                        : HttpStatus.NO_CONTENT);
-                    } catch (InterruptedException e) {
-                        throw new IllegalStateException(e);
-                    } finally {
-                        underWay.decrementAndGet();
-                    }
-                });
+        receiver.answer(request -> {
+            most.accumulateAndGet(underWay.incrementAndGet(), Math::max);
+            try {
+                allWritten.await();
+                if (request.series().getFirst().timeMillis() == 2) {
+                    twoOfTheSecond.countDown();
+                    twoOfTheSecond.await();
+                }
+                return HttpResponse.of(
+                        attempts.incrementAndGet() % 7 == 0
+                                ? HttpStatus.BAD_GATEWAY
+                                : HttpStatus.NO_CONTENT);
+            } catch (InterruptedException e) {
+                throw new IllegalStateException(e);
+            } finally {
+                underWay.decrementAndGet();
+            }
+        });
         SampleSink sink =
                 open(toReceiver(
                                 "remote_timeout: 3m, queue_config: {max_samples_per_send: 1,"
@@ -218,14 +215,13 @@ class RemoteWriteTest {
     @Test
     void triesAgainWhatFailsForNow() throws IOException {
         AtomicInteger attempts = new AtomicInteger();
-        receiver.answer(
-                request ->
-                        switch (attempts.incrementAndGet()) {
-                            case 1 -> HttpResponse.of(HttpStatus.SERVICE_UNAVAILABLE);
-                            case 2 -> HttpResponse.of(HttpStatus.TOO_MANY_REQUESTS);
-                            case 3 -> HttpResponse.ofFailure(new IOException("broken off"));
-                            default -> HttpResponse.of(HttpStatus.OK);
-                        });
+        receiver.answer(request ->
+                switch (attempts.incrementAndGet()) {
+                    case 1 -> HttpResponse.of(HttpStatus.SERVICE_UNAVAILABLE);
+                    case 2 -> HttpResponse.of(HttpStatus.TOO_MANY_REQUESTS);
+                    case 3 -> HttpResponse.ofFailure(new IOException("broken off"));
+                    default -> HttpResponse.of(HttpStatus.OK);
+                });
         SampleSink sink = open(toReceiver("queue_config: {min_backoff: 1ms}")).sink(TENANT);
         write(sink, 1, 1);
         write(sink, 2, 2);
@@ -240,14 +236,13 @@ class RemoteWriteTest {
 
     @Test
     void givesUpWhatIsRefused() throws IOException {
-        receiver.answer(
-                request ->
-                        request.values().contains(2.0)
-                                ? HttpResponse.of(
-                                        HttpStatus.BAD_REQUEST,
-                                        MediaType.PLAIN_TEXT,
-                                        "out of order sample\n")
-                                : HttpResponse.of(HttpStatus.OK));
+        receiver.answer(request ->
+                request.values().contains(2.0)
+                        ? HttpResponse.of(
+                                HttpStatus.BAD_REQUEST,
+                                MediaType.PLAIN_TEXT,
+                                "out of order sample\n")
+                        : HttpResponse.of(HttpStatus.OK));
         SampleSink sink = open(toReceiver("")).sink(TENANT);
         write(sink, 1, 1);
         write(sink, 2, 2, 20);
@@ -262,11 +257,10 @@ class RemoteWriteTest {
     @Test
     void triesAgainWhereNoAnswerComes() throws IOException {
         AtomicInteger attempts = new AtomicInteger();
-        receiver.answer(
-                request ->
-                        attempts.incrementAndGet() < 3
-                                ? HttpResponse.streaming()
-                                : HttpResponse.of(HttpStatus.OK));
+        receiver.answer(request ->
+                attempts.incrementAndGet() < 3
+                        ? HttpResponse.streaming()
+                        : HttpResponse.of(HttpStatus.OK));
         RemoteWrite remoteWrite = open(toReceiver("remote_timeout: 300ms"));
         write(remoteWrite.sink(TENANT), 1, 1);
 
@@ -276,12 +270,9 @@ class RemoteWriteTest {
 
     @Test
     void tellsWhatWaitsAndWhy() throws IOException {
-        receiver.answer(
-                request ->
-                        HttpResponse.of(
-                                HttpStatus.TOO_MANY_REQUESTS,
-                                MediaType.PLAIN_TEXT,
-                                "too many\nseries"));
+        receiver.answer(request ->
+                HttpResponse.of(
+                        HttpStatus.TOO_MANY_REQUESTS, MediaType.PLAIN_TEXT, "too many\nseries"));
         RemoteWrite remoteWrite = open(toReceiver("name: mimir"));
         assertThat(remoteWrite.status(TENANT)).isEmpty();
         write(remoteWrite.sink(TENANT), 5, 1, 2);
@@ -428,13 +419,10 @@ class RemoteWriteTest {
     @Test
     void followsARedirectOfTheSameHost() throws IOException {
         try (FakeReceiver moved = new FakeReceiver()) {
-            moved.answer(
-                    request ->
-                            HttpResponse.of(
-                                    ResponseHeaders.of(
-                                            HttpStatus.TEMPORARY_REDIRECT,
-                                            "location",
-                                            receiver.url())));
+            moved.answer(request ->
+                    HttpResponse.of(
+                            ResponseHeaders.of(
+                                    HttpStatus.TEMPORARY_REDIRECT, "location", receiver.url())));
             write(open("url: '" + moved.url() + "'").sink(TENANT), 1, 1);
             awaitRequests(1);
         }
@@ -444,9 +432,8 @@ class RemoteWriteTest {
     /** As from a server's root to its web page, which knows nothing of remote write. */
     @Test
     void doesNotTakeAPageForAReceiver() throws IOException {
-        receiver.answer(
-                request ->
-                        HttpResponse.of(ResponseHeaders.of(HttpStatus.FOUND, "location", "/page")));
+        receiver.answer(request ->
+                HttpResponse.of(ResponseHeaders.of(HttpStatus.FOUND, "location", "/page")));
         write(open(toReceiver("")).sink(TENANT), 1, 1);
 
         awaitCounted("samples_failed_total", 1);
@@ -462,13 +449,12 @@ class RemoteWriteTest {
     void speaksTlsWithTheCertificatesThatAreConfigured() throws IOException {
         TestCertificates.Pair server = TestCertificates.make(folder, "server", "dns:metrics.local");
         try (FakeReceiver secure =
-                new FakeReceiver(
-                        builder ->
-                                builder.https(0)
-                                        .tls(
-                                                TlsKeyPair.of(
-                                                        server.key().toFile(),
-                                                        server.certificate().toFile())))) {
+                new FakeReceiver(builder ->
+                        builder.https(0)
+                                .tls(
+                                        TlsKeyPair.of(
+                                                server.key().toFile(),
+                                                server.certificate().toFile())))) {
             String url = "url: '" + secure.tlsUrl() + "'";
             String trusted = "ca_file: '" + server.certificate() + "'";
             SampleSink sink =
@@ -541,8 +527,7 @@ class RemoteWriteTest {
         awaitRequests(1);
         assertThat(receiver.requests().getFirst().series())
                 .singleElement()
-                .satisfies(
-                        series ->
-                                assertThat(series.labels()).hasToString("{__name__=calls_total}"));
+                .satisfies(series ->
+                        assertThat(series.labels()).hasToString("{__name__=calls_total}"));
     }
 }

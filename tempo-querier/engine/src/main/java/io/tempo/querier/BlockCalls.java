@@ -38,14 +38,11 @@ record BlockCalls(CallCounts counts, boolean hasErrors) {
             Optional<RollupCalls> exact =
                     index.read(job, 0, file -> RollupCalls.plan(file, asInFacts));
             Optional<RollupCalls> rollup =
-                    exact.or(
-                            () ->
-                                    index.read(
-                                            job,
-                                            0,
-                                            file ->
-                                                    RollupCalls.plan(
-                                                            file, TimeAxis.instant(start, end))));
+                    exact.or(() ->
+                            index.read(
+                                    job,
+                                    0,
+                                    file -> RollupCalls.plan(file, TimeAxis.instant(start, end))));
             if (rollup.isEmpty() || !agreesWithFacts(rollup.get(), block, index, context)) {
                 return Optional.empty();
             }

@@ -166,15 +166,11 @@ final class BlockFacts implements FactSource {
                     visitor.visit(trace, chunk, from, to);
                 };
         if (rows() instanceof StoredFacts stored) {
-            index.read(
-                    file -> {
-                        new SelectedSpans(
-                                        stored,
-                                        block.file().share(job),
-                                        List.of(rowGroup, file.size()))
-                                .read(traces, pages, noting);
-                        return Optional.of(stored);
-                    });
+            index.read(file -> {
+                new SelectedSpans(stored, block.file().share(job), List.of(rowGroup, file.size()))
+                        .read(traces, pages, noting);
+                return Optional.of(stored);
+            });
         }
         // The rows of a damaged index are made again, and have the same numbers.
         if (!unread.isEmpty()) {

@@ -88,9 +88,7 @@ final class CpuSlots {
     synchronized boolean isWantedBefore(QueryAccount query) {
         Waiter own = new Waiter(query, Long.MIN_VALUE, null);
         return waiting.stream()
-                .anyMatch(
-                        waiter ->
-                                !waiter.query.equals(query)
-                                        && SHORT_FIRST.compare(waiter, own) < 0);
+                .anyMatch(waiter ->
+                        !waiter.query.equals(query) && SHORT_FIRST.compare(waiter, own) < 0);
     }
 }

@@ -64,12 +64,11 @@ final class BlockLookupsTest {
 
     @Test
     void anUnreadableBlockIsReportedOnceAndTheOthersAreAsked() {
-        objects.failWhen(
-                (_, key) -> {
-                    if (key.contains(FrontendKit.id(2).toString())) {
-                        throw new IOException("connection reset");
-                    }
-                });
+        objects.failWhen((_, key) -> {
+            if (key.contains(FrontendKit.id(2).toString())) {
+                throw new IOException("connection reset");
+            }
+        });
         JobResult result = find(true);
         assertThat(result.work().unreadable()).singleElement().asString().contains("reset");
         assertThat(task.answerOf(result).places())

@@ -93,12 +93,11 @@ final class BucketScanTest {
         if (task instanceof SeriesTask metrics) {
             List<Series> series = metrics.plan().finish(((Answer.Series) answer).series());
             return series.stream()
-                    .map(
-                            one ->
-                                    one.toTimeSeries(
-                                            metrics.plan().request().axis(),
-                                            0,
-                                            metrics.plan().request().axis().intervals()))
+                    .map(one ->
+                            one.toTimeSeries(
+                                    metrics.plan().request().axis(),
+                                    0,
+                                    metrics.plan().request().axis().intervals()))
                     .toList()
                     .toString();
         }

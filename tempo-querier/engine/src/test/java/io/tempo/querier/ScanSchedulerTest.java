@@ -82,15 +82,14 @@ final class ScanSchedulerTest {
     }
 
     private Future<JobResult> start(Control query, Consumer<JobResources> work) {
-        return threads.submit(
-                () ->
-                        scheduler.run(
-                                null,
-                                query,
-                                job -> {
-                                    work.accept(job);
-                                    return DONE;
-                                }));
+        return threads.submit(() ->
+                scheduler.run(
+                        null,
+                        query,
+                        job -> {
+                            work.accept(job);
+                            return DONE;
+                        }));
     }
 
     @Test

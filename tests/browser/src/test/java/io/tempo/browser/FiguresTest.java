@@ -165,17 +165,16 @@ class FiguresTest {
         rows.forEach(row -> row.subList(0, 2).forEach(end -> pages.put(end.text, end.link)));
         checkCalls(rows, traces);
         pages.remove(RandomTraffic.BROKER);
-        pages.forEach(
-                (node, link) -> {
-                    if (node.equals(RandomTraffic.DATABASE)) {
-                        checkGroups(
-                                link,
-                                traces.and(one -> one.call.contains(node)),
-                                one -> List.of(one.service + one.attributes.get("db.query.text")));
-                    } else {
-                        checkService(node, link, traces);
-                    }
-                });
+        pages.forEach((node, link) -> {
+            if (node.equals(RandomTraffic.DATABASE)) {
+                checkGroups(
+                        link,
+                        traces.and(one -> one.call.contains(node)),
+                        one -> List.of(one.service + one.attributes.get("db.query.text")));
+            } else {
+                checkService(node, link, traces);
+            }
+        });
     }
 
     private void checkService(String service, String link, Predicate<Known> traces) {

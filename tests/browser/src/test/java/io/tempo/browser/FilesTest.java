@@ -83,10 +83,9 @@ class FilesTest {
             assertThat(text(page)).contains("data-root=\"../../\"");
             assertThat(tempo.get("/tracing/ui/" + script(page)).statusCode()).isEqualTo(200);
             assertThat(page.headers().firstValue("content-security-policy"))
-                    .hasValueSatisfying(
-                            policy ->
-                                    assertThat(policy)
-                                            .contains("frame-ancestors 'self' https://a.example"));
+                    .hasValueSatisfying(policy ->
+                            assertThat(policy)
+                                    .contains("frame-ancestors 'self' https://a.example"));
             assertThat(text(tempo.get("/tracing/ui/settings"))).contains("\"metricsSeconds\":0");
         }
     }

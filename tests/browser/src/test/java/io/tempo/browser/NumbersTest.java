@@ -229,28 +229,25 @@ class NumbersTest {
                         "no such column", "Read row");
         browser.open(tempo.address("/ui/?p=errors"));
         browser.see(".summary", "5 kinds of error");
-        spanNames.forEach(
-                (title, name) -> {
-                    List<Sent> spans =
-                            failed(
-                                    sent.where(
-                                            s ->
-                                                    name.equals(s.span().getName())
-                                                            || name.equals(
-                                                                    s.value("server.address"))));
-                    LongSummaryStatistics ends =
-                            spans.stream()
-                                    .mapToLong(s -> s.span().getEndTimeUnixNano())
-                                    .summaryStatistics();
-                    assertThat(browser.see(".error-groups > li", title).getText())
-                            .containsPattern("\\b" + spans.size() + " (failed|of unknown effect)")
-                            .containsSubsequence(
-                                    "First", clock(ends.getMin()), "Last", clock(ends.getMax()));
-                    browser.click(".error-groups h2 button", title);
-                    browser.click(".error-details dd a", "trace");
-                    seeSpans(browser, spans);
-                    browser.back();
-                });
+        spanNames.forEach((title, name) -> {
+            List<Sent> spans =
+                    failed(
+                            sent.where(s ->
+                                    name.equals(s.span().getName())
+                                            || name.equals(s.value("server.address"))));
+            LongSummaryStatistics ends =
+                    spans.stream()
+                            .mapToLong(s -> s.span().getEndTimeUnixNano())
+                            .summaryStatistics();
+            assertThat(browser.see(".error-groups > li", title).getText())
+                    .containsPattern("\\b" + spans.size() + " (failed|of unknown effect)")
+                    .containsSubsequence(
+                            "First", clock(ends.getMin()), "Last", clock(ends.getMax()));
+            browser.click(".error-groups h2 button", title);
+            browser.click(".error-details dd a", "trace");
+            seeSpans(browser, spans);
+            browser.back();
+        });
     }
 
     @Test

@@ -91,10 +91,8 @@ class SearchTest {
                 .startsWith("\ufefftrace_id,")
                 .endsWith(",span.payment.provider");
         assertThat(lines.subList(1, lines.size()))
-                .allMatch(
-                        line ->
-                                line.matches(
-                                        "\\w+,[-\\d]+ [:.\\d]+,.*,Charge card,[.\\d]+,\\w+-bank"));
+                .allMatch(line ->
+                        line.matches("\\w+,[-\\d]+ [:.\\d]+,.*,Charge card,[.\\d]+,\\w+-bank"));
     }
 
     @Test

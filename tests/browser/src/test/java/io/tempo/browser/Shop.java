@@ -51,16 +51,15 @@ final class Shop {
     /** The generated spans, as applications send them. */
     ExportTraceServiceRequest request() {
         ExportTraceServiceRequest.Builder request = ExportTraceServiceRequest.newBuilder();
-        spans.forEach(
-                (service, ofService) -> {
-                    ResourceSpans.Builder resource = request.addResourceSpansBuilder();
-                    resource.getResourceBuilder()
-                            .addAttributes(text("service.name", service))
-                            .addAttributes(text("service.version", "2.4." + service.length()))
-                            .addAttributes(text("deployment.environment.name", "production"))
-                            .addAttributes(text("k8s.pod.name", service + "-5d8f7c9b4-x2kqp"));
-                    resource.addScopeSpans(ScopeSpans.newBuilder().addAllSpans(ofService));
-                });
+        spans.forEach((service, ofService) -> {
+            ResourceSpans.Builder resource = request.addResourceSpansBuilder();
+            resource.getResourceBuilder()
+                    .addAttributes(text("service.name", service))
+                    .addAttributes(text("service.version", "2.4." + service.length()))
+                    .addAttributes(text("deployment.environment.name", "production"))
+                    .addAttributes(text("k8s.pod.name", service + "-5d8f7c9b4-x2kqp"));
+            resource.addScopeSpans(ScopeSpans.newBuilder().addAllSpans(ofService));
+        });
         return request.build();
     }
 

@@ -96,10 +96,8 @@ class SignInTest {
                     .containsExactly(0);
 
             writeToken("second");
-            await(
-                    () ->
-                            tempo.get("/api/echo", "Authorization", "Bearer first").statusCode()
-                                    == 401);
+            await(() ->
+                    tempo.get("/api/echo", "Authorization", "Bearer first").statusCode() == 401);
             searchForNothing(browser);
             browser.see("dialog [role=alert]", "Your sign-in has ended: invalid token");
             browser.enter("input[name=token]", "second");
@@ -152,11 +150,10 @@ class SignInTest {
             try (Browser.Tab other = browser.openTab(tempo.address("/ui/?p=explore"))) {
                 other.visit(() -> browser.see(".groups", "web"));
                 browser.click("header button", "Sign out");
-                other.visit(
-                        () -> {
-                            browser.see("input[name=token]", "");
-                            assertThat(browser.count(".groups")).isZero();
-                        });
+                other.visit(() -> {
+                    browser.see("input[name=token]", "");
+                    assertThat(browser.count(".groups")).isZero();
+                });
                 browser.enter("input[name=token]", "bob");
                 other.visit(() -> browser.see(".groups", "vault"));
             }

@@ -39,10 +39,9 @@ class UnitsTest {
         return DynamicContainer.dynamicContainer(
                 script.getFileName().toString().replace(".test.js", ""),
                 tested.stream()
-                        .map(
-                                test ->
-                                        DynamicTest.dynamicTest(
-                                                test.getFirst(),
-                                                () -> assertThat(test.getLast()).isEmpty())));
+                        .map(test ->
+                                DynamicTest.dynamicTest(
+                                        test.getFirst(),
+                                        () -> assertThat(test.getLast()).isEmpty())));
     }
 }

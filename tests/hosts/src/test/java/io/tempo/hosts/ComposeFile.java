@@ -120,13 +120,10 @@ final class ComposeFile {
     /** Translates the variables as Kafka's image does. */
     private static Map<String, String> brokerSettings(Map<String, String> environment) {
         Map<String, String> settings = new HashMap<>();
-        environment.forEach(
-                (key, value) ->
-                        settings.put(
-                                key.replaceFirst("^KAFKA_", "")
-                                        .replace('_', '.')
-                                        .toLowerCase(Locale.ROOT),
-                                value));
+        environment.forEach((key, value) ->
+                settings.put(
+                        key.replaceFirst("^KAFKA_", "").replace('_', '.').toLowerCase(Locale.ROOT),
+                        value));
         settings.remove("heap.opts");
         return settings;
     }

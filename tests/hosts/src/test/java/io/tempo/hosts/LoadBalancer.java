@@ -46,9 +46,8 @@ final class LoadBalancer implements AutoCloseable {
         var _ =
                 Http.CLIENT
                         .sendAsync(request, HttpResponse.BodyHandlers.discarding())
-                        .handle(
-                                (response, failure) ->
-                                        failure == null && response.statusCode() == 200)
+                        .handle((response, failure) ->
+                                failure == null && response.statusCode() == 200)
                         .thenAccept(ready -> failures.compute(server, (_, n) -> ready ? 0 : n + 1));
     }
 

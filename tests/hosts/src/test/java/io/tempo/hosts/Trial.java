@@ -79,15 +79,14 @@ final class Trial {
      */
     Trial reportedBy(Host server, String metric) {
         logLengths.put(server, 0);
-        checks.add(
-                () -> {
-                    assertThat(server.log().substring(logLengths.get(server)))
-                            .as("the log of %s", server)
-                            .containsPattern(WARNING);
-                    assertThat(Http.body(server, TempoImage.HTTP_PORT, "/metrics"))
-                            .as("the metrics of %s", server)
-                            .containsPattern("(?m)^" + metric);
-                });
+        checks.add(() -> {
+            assertThat(server.log().substring(logLengths.get(server)))
+                    .as("the log of %s", server)
+                    .containsPattern(WARNING);
+            assertThat(Http.body(server, TempoImage.HTTP_PORT, "/metrics"))
+                    .as("the metrics of %s", server)
+                    .containsPattern("(?m)^" + metric);
+        });
         return this;
     }
 

@@ -357,11 +357,8 @@ final class AccessTest {
                 .hasMessageContainingAll("auth.tokens_file", "no such file");
         assertThatThrownBy(() -> startAll("auth: {oidc: {issuer: login, audience: a}}"))
                 .hasMessageContaining("auth.oidc.issuer: expected an address");
-        assertThatThrownBy(
-                        () ->
-                                startAll(
-                                        auth.replace(INTERNAL, "''")
-                                                + "\ntarget: backend-scheduler"))
+        assertThatThrownBy(() ->
+                        startAll(auth.replace(INTERNAL, "''") + "\ntarget: backend-scheduler"))
                 .hasMessageContaining("auth.internal_token: is required");
     }
 

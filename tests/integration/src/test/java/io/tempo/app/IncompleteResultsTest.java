@@ -393,12 +393,9 @@ class IncompleteResultsTest {
         checkBody(name, Golden.parse(JsonFormat.printer().print(messages.getLast())));
         checkCaveats(
                 name,
-                Caveats.ofHeaders(
-                        key ->
-                                trailers.get()
-                                        .get(
-                                                Metadata.Key.of(
-                                                        key, Metadata.ASCII_STRING_MARSHALLER))));
+                Caveats.ofHeaders(key ->
+                        trailers.get()
+                                .get(Metadata.Key.of(key, Metadata.ASCII_STRING_MARSHALLER))));
     }
 
     /** The web UI calls streams with gRPC-Web, which has the trailers in its body. */
@@ -477,16 +474,12 @@ class IncompleteResultsTest {
     private void checkStorageCommands() {
         String storage = "--storage.trace.local.path=" + folder.resolve("blocks");
         storageCommands()
-                .forEach(
-                        (command, arguments) -> {
-                            if (!readsNothingMissing(command)) {
-                                checkExit(
-                                        command.equals("blocks list") ? 3 : 1,
-                                        command,
-                                        arguments,
-                                        storage);
-                            }
-                        });
+                .forEach((command, arguments) -> {
+                    if (!readsNothingMissing(command)) {
+                        checkExit(
+                                command.equals("blocks list") ? 3 : 1, command, arguments, storage);
+                    }
+                });
     }
 
     private void checkRedactions() {

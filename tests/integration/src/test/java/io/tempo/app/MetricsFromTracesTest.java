@@ -277,11 +277,8 @@ class MetricsFromTracesTest {
                                         prometheus.exemplars(
                                                 "traces_spanmetrics_latency_bucket{service=\"bank\"}"))
                                 .isNotEmpty()
-                                .allMatch(
-                                        e ->
-                                                e.labels()
-                                                        .get("traceID")
-                                                        .startsWith("7000000000000")));
+                                .allMatch(e ->
+                                        e.labels().get("traceID").startsWith("7000000000000")));
     }
 
     @Test

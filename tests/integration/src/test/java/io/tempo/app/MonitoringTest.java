@@ -179,14 +179,13 @@ final class MonitoringTest {
     private static void checkReference(String page) throws IOException {
         String reference = Files.readString(Checkout.find("docs/metrics.md").orElseThrow());
         assertThat(HELP.matcher(page).results())
-                .filteredOn(
-                        help ->
-                                Stream.of(
-                                                help.group(1),
-                                                help.group(1).replaceFirst("_(max|total)$", ""),
-                                                help.group(1).replace("_total", "_created_total"))
-                                        .map(name -> "`%s` | %s |".formatted(name, help.group(3)))
-                                        .noneMatch(reference::contains))
+                .filteredOn(help ->
+                        Stream.of(
+                                        help.group(1),
+                                        help.group(1).replaceFirst("_(max|total)$", ""),
+                                        help.group(1).replace("_total", "_created_total"))
+                                .map(name -> "`%s` | %s |".formatted(name, help.group(3)))
+                                .noneMatch(reference::contains))
                 .extracting(MatchResult::group)
                 .as("metrics that need a line in metric-help.properties")
                 .isEmpty();
@@ -206,13 +205,8 @@ final class MonitoringTest {
 
     private static void checkSeries(PrometheusServer prometheus) {
         assertThat(prometheus.query("tempo_request_duration_seconds_count"))
-                .extracting(
-                        s ->
-                                s.label("method")
-                                        + " "
-                                        + s.label("route")
-                                        + " "
-                                        + s.label("status_code"))
+                .extracting(s ->
+                        s.label("method") + " " + s.label("route") + " " + s.label("status_code"))
                 .contains(
                         "GET api_v2_search_tag_tagname_values 200",
                         "GET api_traces_traceid 404",

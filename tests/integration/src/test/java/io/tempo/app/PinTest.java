@@ -216,10 +216,8 @@ final class PinTest {
         expect(unpin(api, TRACE), 409, "last copy", "force=true");
         assertThat(run("pin", TRACE, "--remove").err()).contains("last copy", "--yes");
         try (TempoApi declining = new TempoApi(tempo.http("").toString(), Duration.ofMinutes(1))) {
-            assertThatThrownBy(
-                            () ->
-                                    declining.delete(
-                                            new ApiRequest("api", "pins", TRACE), () -> false))
+            assertThatThrownBy(() ->
+                            declining.delete(new ApiRequest("api", "pins", TRACE), () -> false))
                     .hasMessage("nothing was deleted");
         }
         assertThat(spanNames("")).hasSize(1);

@@ -271,13 +271,12 @@ final class UpgradeTest {
     private FutureTask<Void> startLoad(List<Member> receivers) throws InterruptedException {
         sending = true;
         FutureTask<Void> load =
-                new FutureTask<>(
-                        () -> {
-                            while (sending) {
-                                sendMinute(receivers, PAUSE_MILLIS);
-                            }
-                            return null;
-                        });
+                new FutureTask<>(() -> {
+                    while (sending) {
+                        sendMinute(receivers, PAUSE_MILLIS);
+                    }
+                    return null;
+                });
         Thread.ofPlatform().daemon().start(load);
         // So that traces are under way, and some of them in a block.
         Thread.sleep(20_000);

@@ -77,12 +77,10 @@ public record Workload(
         for (MarketFilter filter : List.of(MarketFilter.NONE, MarketFilter.SERVICE)) {
             new PageRequests(market, filter, first, end, LOW_MAX_TRACES)
                     .byPage()
-                    .forEach(
-                            (name, page) ->
-                                    queries.put(
-                                            "%s%s, %d spans/s"
-                                                    .formatted(LIMITED, name, spansPerSecond),
-                                            page));
+                    .forEach((name, page) ->
+                            queries.put(
+                                    "%s%s, %d spans/s".formatted(LIMITED, name, spansPerSecond),
+                                    page));
         }
         return new Workload("narrow", start, exports(requests.stream()), queries);
     }

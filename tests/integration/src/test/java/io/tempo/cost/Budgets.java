@@ -108,13 +108,11 @@ record Budgets(Figures figures, String jdk) {
     Figures rewritten(Figures measured) {
         Figures rewritten = new Figures();
         measured.values()
-                .forEach(
-                        (key, cost) -> {
-                            long old = figures.values().getOrDefault(key, cost);
-                            boolean isClose =
-                                    Math.abs(cost - old) <= old * MAX_KEPT + noise(key, old) / 4;
-                            rewritten.values().put(key, isClose ? old : cost);
-                        });
+                .forEach((key, cost) -> {
+                    long old = figures.values().getOrDefault(key, cost);
+                    boolean isClose = Math.abs(cost - old) <= old * MAX_KEPT + noise(key, old) / 4;
+                    rewritten.values().put(key, isClose ? old : cost);
+                });
         return rewritten;
     }
 

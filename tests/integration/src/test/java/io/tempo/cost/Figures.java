@@ -61,13 +61,8 @@ final class Figures {
         values.forEach(
                 (key, value) -> rows.merge(key.row, " " + key.name + "=" + value, String::concat));
         List<String> lines = new ArrayList<>(header.lines().toList());
-        rows.forEach(
-                (row, figures) ->
-                        lines.add(
-                                row
-                                        + " ".repeat(Math.max(1, ROW_WIDTH - row.length()))
-                                        + "|"
-                                        + figures));
+        rows.forEach((row, figures) ->
+                lines.add(row + " ".repeat(Math.max(1, ROW_WIDTH - row.length())) + "|" + figures));
         Files.writeString(file, String.join("\n", lines) + "\n");
     }
 }

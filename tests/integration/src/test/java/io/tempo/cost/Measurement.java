@@ -85,13 +85,11 @@ public final class Measurement {
     public static void main(String[] arguments) throws ReflectiveOperationException {
         // The servers' threads would keep the JVM alive.
         Thread.currentThread()
-                .setUncaughtExceptionHandler(
-                        (_, failure) -> {
-                            Throwable cause =
-                                    failure.getCause() == null ? failure : failure.getCause();
-                            cause.printStackTrace();
-                            System.exit(1);
-                        });
+                .setUncaughtExceptionHandler((_, failure) -> {
+                    Throwable cause = failure.getCause() == null ? failure : failure.getCause();
+                    cause.printStackTrace();
+                    System.exit(1);
+                });
         Loader loader = new Loader(Plan.valueOf(arguments[0]));
         LongSupplier classLoading = loader.allocatedBytes::get;
         loader.loadClass(Measurement.class.getName())

@@ -66,10 +66,9 @@ final class Meter {
 
     private static Cost uncharged() {
         long allocated = THREADS.getTotalThreadAllocatedBytes() - excluded.getAsLong();
-        return Cost.of(
-                count ->
-                        (count == Count.ALLOCATED_BYTES ? allocated : 0)
-                                + COUNTED.get(count.ordinal())
-                                - charged.get(count));
+        return Cost.of(count ->
+                (count == Count.ALLOCATED_BYTES ? allocated : 0)
+                        + COUNTED.get(count.ordinal())
+                        - charged.get(count));
     }
 }

@@ -50,11 +50,10 @@ public final class BlockMerges implements AutoCloseable {
      */
     public void whileAsking(Questions questions) throws Exception {
         Future<?> round =
-                thread.submit(
-                        () -> {
-                            merge();
-                            return null;
-                        });
+                thread.submit(() -> {
+                    merge();
+                    return null;
+                });
         do {
             questions.ask();
         } while (!round.isDone());

@@ -209,10 +209,9 @@ public final class SplitOrders {
         assertThat(changes.path("tree"))
                 .filteredOn(node -> node.path("operation").asText().equals("POST /order"))
                 .singleElement()
-                .satisfies(
-                        root ->
-                                assertThat(root.at("/current/errorShare").asDouble())
-                                        .isCloseTo((double) failed / ORDERS, withinPercentage(2)));
+                .satisfies(root ->
+                        assertThat(root.at("/current/errorShare").asDouble())
+                                .isCloseTo((double) failed / ORDERS, withinPercentage(2)));
     }
 
     private JsonNode page(TempoClient frontend, String name)

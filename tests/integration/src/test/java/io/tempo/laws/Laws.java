@@ -97,13 +97,8 @@ final class Laws {
                 Results.difference(
                                 Results.spans(plain.get(tenant)),
                                 Results.spans(counted.get(tenant)))
-                        .ifPresent(
-                                found ->
-                                        violated(
-                                                "count() > 0 keeps the spans",
-                                                query,
-                                                tenant,
-                                                found));
+                        .ifPresent(found ->
+                                violated("count() > 0 keeps the spans", query, tenant, found));
             }
         }
     }
@@ -122,15 +117,14 @@ final class Laws {
                                 value,
                                 field);
         ask(true, Results::samples, INSTANT, "q", query)
-                .forEach(
-                        (tenant, response) -> {
-                            for (JsonNode series : response.path("series")) {
-                                JsonNode label = series.at("/labels/0/value");
-                                if (!label.path("stringValue").asText().equals(value)) {
-                                    violated("labels meet the filter", query, tenant, label);
-                                }
-                            }
-                        });
+                .forEach((tenant, response) -> {
+                    for (JsonNode series : response.path("series")) {
+                        JsonNode label = series.at("/labels/0/value");
+                        if (!label.path("stringValue").asText().equals(value)) {
+                            violated("labels meet the filter", query, tenant, label);
+                        }
+                    }
+                });
     }
 
     /** An aggregate has the value that the metrics function of that name has for each trace. */
@@ -222,16 +216,10 @@ final class Laws {
         }
         if (isExact && responses.containsKey(MEMORY)) {
             Map<String, Object> expected = result.apply(responses.get(MEMORY));
-            responses.forEach(
-                    (tenant, response) ->
-                            Results.difference(expected, result.apply(response))
-                                    .ifPresent(
-                                            found ->
-                                                    violated(
-                                                            "the same as in memory",
-                                                            request,
-                                                            tenant,
-                                                            found)));
+            responses.forEach((tenant, response) ->
+                    Results.difference(expected, result.apply(response))
+                            .ifPresent(found ->
+                                    violated("the same as in memory", request, tenant, found)));
         }
         return responses;
     }

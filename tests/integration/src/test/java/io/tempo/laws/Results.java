@@ -40,11 +40,8 @@ final class Results {
         return attributes(set)
                 + set.path("spans")
                         .valueStream()
-                        .map(
-                                span ->
-                                        span.path("spanID").asText()
-                                                + span.path("name")
-                                                + attributes(span))
+                        .map(span ->
+                                span.path("spanID").asText() + span.path("name") + attributes(span))
                         .sorted()
                         .toList();
     }

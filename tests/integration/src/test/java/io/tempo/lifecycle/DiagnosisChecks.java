@@ -129,11 +129,8 @@ final class DiagnosisChecks {
                 && !model.oracle.wrongClocks.mayHaveSeparated(trace)
                 && trace.spans.stream()
                         .filter(visible::containsSpan)
-                        .allMatch(
-                                s ->
-                                        s.repeats == 0
-                                                && (s.parent == null
-                                                        || visible.contains(s.parent)));
+                        .allMatch(s ->
+                                s.repeats == 0 && (s.parent == null || visible.contains(s.parent)));
     }
 
     private static int copies(List<ModelSpan> spans) {

@@ -76,21 +76,20 @@ final class FaultEvents {
                 model.pick(List.of(Set.of("put", "create"), Set.of("rename"), Set.of("delete")));
         int[] writesLeft = {model.random.nextInt(writes.contains("rename") ? 4 : 25)};
         for (SimulatedProcess process : model.deployment.processes(target)) {
-            process.crashAt(
-                    (operation, key) -> {
-                        boolean crashes =
-                                writes.contains(operation)
-                                        && key.startsWith(TENANT + "/")
-                                        && !key.startsWith(TENANT + "/index.")
-                                        && writesLeft[0]-- == 0;
-                        if (crashes && model.isInLongTick()) {
-                            model.coverage.add(Mechanism.CRASH_IN_LONG_TICK);
-                            model.oracle.delayDeletionFrom(model.now());
-                        } else if (crashes) {
-                            model.oracle.hinderUntil(model.now());
-                        }
-                        return crashes;
-                    });
+            process.crashAt((operation, key) -> {
+                boolean crashes =
+                        writes.contains(operation)
+                                && key.startsWith(TENANT + "/")
+                                && !key.startsWith(TENANT + "/index.")
+                                && writesLeft[0]-- == 0;
+                if (crashes && model.isInLongTick()) {
+                    model.coverage.add(Mechanism.CRASH_IN_LONG_TICK);
+                    model.oracle.delayDeletionFrom(model.now());
+                } else if (crashes) {
+                    model.oracle.hinderUntil(model.now());
+                }
+                return crashes;
+            });
         }
         model.run(model.random.nextInt(6));
     }

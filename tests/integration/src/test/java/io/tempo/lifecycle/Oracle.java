@@ -183,11 +183,8 @@ final class Oracle {
         Instant firstLoss =
                 Collections.min(
                         sent.stream()
-                                .map(
-                                        s ->
-                                                min(
-                                                        expiry(s, whole),
-                                                        s.expirableSince.orElse(Instant.MAX)))
+                                .map(s ->
+                                        min(expiry(s, whole), s.expirableSince.orElse(Instant.MAX)))
                                 .toList());
         return min(expiry(span, whole), max(firstLoss, asPart));
     }

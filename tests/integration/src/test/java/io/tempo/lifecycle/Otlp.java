@@ -32,14 +32,13 @@ final class Otlp {
         TracesData.Builder request = TracesData.newBuilder();
         spans.stream()
                 .collect(groupingBy(span -> span.service, TreeMap::new, toList()))
-                .forEach(
-                        (service, own) -> {
-                            ScopeSpans.Builder scope =
-                                    request.addResourceSpansBuilder()
-                                            .setResource(resource(service))
-                                            .addScopeSpansBuilder();
-                            own.forEach(span -> scope.addSpans(span(span)));
-                        });
+                .forEach((service, own) -> {
+                    ScopeSpans.Builder scope =
+                            request.addResourceSpansBuilder()
+                                    .setResource(resource(service))
+                                    .addScopeSpansBuilder();
+                    own.forEach(span -> scope.addSpans(span(span)));
+                });
         return request.build().toByteArray();
     }
 

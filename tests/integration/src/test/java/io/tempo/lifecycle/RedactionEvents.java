@@ -141,13 +141,11 @@ final class RedactionEvents {
         List<ModelTrace> onlyByThis =
                 redaction.matches.stream()
                         .map(span -> span.trace)
-                        .filter(
-                                trace ->
-                                        open.stream()
-                                                .noneMatch(
-                                                        other ->
-                                                                !other.id.equals(redaction.id)
-                                                                        && selects(other, trace)))
+                        .filter(trace ->
+                                open.stream()
+                                        .noneMatch(other ->
+                                                !other.id.equals(redaction.id)
+                                                        && selects(other, trace)))
                         .toList();
         for (int i = 0; i < 2 && !onlyByThis.isEmpty(); i++) {
             ModelTrace trace = model.pick(onlyByThis);
@@ -311,9 +309,8 @@ final class RedactionEvents {
         try {
             JsonNode document = Json.MAPPER.readTree(model.read("backend-scheduler.json"));
             return SchedulerStateJson.read((ObjectNode) document).redactions().stream()
-                    .anyMatch(
-                            stored ->
-                                    stored.erased() && stored.id().toString().equals(redaction.id));
+                    .anyMatch(stored ->
+                            stored.erased() && stored.id().toString().equals(redaction.id));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -73,14 +73,13 @@ final class ReplicaEvents {
         model.senders.push();
         StoreFaults faults = someReplica().storeFaults();
         faults.fail((_, _) -> true);
-        model.senders.whileOwnersStall(
-                () -> {
-                    model.senders.push();
-                    model.run(model.random.nextInt(1, 7));
-                    model.senders.push();
-                    faults.heal();
-                    model.run(3);
-                });
+        model.senders.whileOwnersStall(() -> {
+            model.senders.push();
+            model.run(model.random.nextInt(1, 7));
+            model.senders.push();
+            faults.heal();
+            model.run(3);
+        });
         model.oracle.hinderUntil(model.now());
     }
 

@@ -112,10 +112,9 @@ final class RetentionEvents {
         for (ModelTrace trace : model.oracle.traces(tenant)) {
             boolean allExpired =
                     trace.sentSpans().stream()
-                            .allMatch(
-                                    span ->
-                                            StorageChecks.blocks(holders, span).stream()
-                                                    .anyMatch(expired::contains));
+                            .allMatch(span ->
+                                    StorageChecks.blocks(holders, span).stream()
+                                            .anyMatch(expired::contains));
             Instant soon = model.now().plusSeconds(3600);
             if (allExpired
                     && trace.sentSpans().stream().anyMatch(model.oracle::mayHaveExpired)
@@ -162,11 +161,10 @@ final class RetentionEvents {
         model.flush();
         List<ModelSpan> kept =
                 model.oracle.spans(tenant).stream()
-                        .filter(
-                                span ->
-                                        model.oracle.mustBeKept(span)
-                                                && span.latestArrival.isAfter(
-                                                        model.now().minus(Model.LONG_TICK)))
+                        .filter(span ->
+                                model.oracle.mustBeKept(span)
+                                        && span.latestArrival.isAfter(
+                                                model.now().minus(Model.LONG_TICK)))
                         .toList();
 
         List<String> schedulers =

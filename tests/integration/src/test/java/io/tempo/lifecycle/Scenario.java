@@ -141,12 +141,11 @@ record Scenario(Mode mode, long seed, List<Step> steps) {
 
     private static List<String> describeBucket(Model model) {
         return model.keys("").stream()
-                .map(
-                        key ->
-                                key
-                                        + (key.endsWith(".json")
-                                                ? " " + new String(model.read(key), UTF_8)
-                                                : ""))
+                .map(key ->
+                        key
+                                + (key.endsWith(".json")
+                                        ? " " + new String(model.read(key), UTF_8)
+                                        : ""))
                 // The temporary folder and the ports differ between runs.
                 .map(line -> line.replaceAll("simulation-[0-9]+", "simulation"))
                 .map(line -> line.replaceAll("127.0.0.1:[0-9]+", "127.0.0.1"))

@@ -35,17 +35,16 @@ final class StoredValues {
     Map<String, SortedSet<String>> holders(Map<String, byte[]> files) {
         Map<String, Scanned> next = new HashMap<>();
         Map<String, SortedSet<String>> holders = new HashMap<>();
-        files.forEach(
-                (name, content) -> {
-                    Scanned known = scanned.get(name);
-                    if (known == null || !Arrays.equals(known.content, content)) {
-                        known = new Scanned(content, valuesIn(content));
-                    }
-                    next.put(name, known);
-                    for (String value : known.values) {
-                        holders.computeIfAbsent(value, _ -> new TreeSet<>()).add(name);
-                    }
-                });
+        files.forEach((name, content) -> {
+            Scanned known = scanned.get(name);
+            if (known == null || !Arrays.equals(known.content, content)) {
+                known = new Scanned(content, valuesIn(content));
+            }
+            next.put(name, known);
+            for (String value : known.values) {
+                holders.computeIfAbsent(value, _ -> new TreeSet<>()).add(name);
+            }
+        });
         scanned = next;
         return holders;
     }

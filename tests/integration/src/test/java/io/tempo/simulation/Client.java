@@ -105,12 +105,11 @@ public final class Client {
         CompletableFuture<Void> released = new CompletableFuture<>();
         CompletableFuture<Response> response = new CompletableFuture<>();
         process.resume();
-        process.holdWith(
-                (operation, key) -> {
-                    if (request.test(operation, key) && reached.complete(null)) {
-                        released.join();
-                    }
-                });
+        process.holdWith((operation, key) -> {
+            if (request.test(operation, key) && reached.complete(null)) {
+                released.join();
+            }
+        });
         simulation.callIn(
                 process,
                 () -> {

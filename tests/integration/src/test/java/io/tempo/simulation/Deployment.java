@@ -137,9 +137,8 @@ public final class Deployment {
     /** The running processes that contain a component, such as {@code live-store}. */
     public List<SimulatedProcess> processes(String target) {
         return processes().stream()
-                .filter(
-                        process ->
-                                mode != Mode.MICROSERVICES || target(process.name()).equals(target))
+                .filter(process ->
+                        mode != Mode.MICROSERVICES || target(process.name()).equals(target))
                 .toList();
     }
 
@@ -290,15 +289,12 @@ public final class Deployment {
             keys.put("distributor.receivers.kafka.client_id", name + "-receiver");
         }
         ObjectNode root = JSON.createObjectNode();
-        keys.forEach(
-                (key, value) -> {
-                    int dot = Math.max(0, key.lastIndexOf('.'));
-                    String section = dot == 0 ? "" : "/" + key.substring(0, dot).replace('.', '/');
-                    root.withObject(JsonPointer.compile(section))
-                            .set(
-                                    key.substring(dot == 0 ? 0 : dot + 1),
-                                    JSON.<JsonNode>valueToTree(value));
-                });
+        keys.forEach((key, value) -> {
+            int dot = Math.max(0, key.lastIndexOf('.'));
+            String section = dot == 0 ? "" : "/" + key.substring(0, dot).replace('.', '/');
+            root.withObject(JsonPointer.compile(section))
+                    .set(key.substring(dot == 0 ? 0 : dot + 1), JSON.<JsonNode>valueToTree(value));
+        });
         return root.toString();
     }
 

@@ -43,23 +43,21 @@ public final class Disk {
 
     /** Gives new files the simulated time, since the product reads it after a restart. */
     void stampNewFiles() {
-        forEachFile(
-                (file, attributes) -> {
-                    FileTime time = simulated(attributes.lastModifiedTime(), clock);
-                    if (!time.equals(attributes.lastModifiedTime())) {
-                        Files.setLastModifiedTime(file, time);
-                    }
-                });
+        forEachFile((file, attributes) -> {
+            FileTime time = simulated(attributes.lastModifiedTime(), clock);
+            if (!time.equals(attributes.lastModifiedTime())) {
+                Files.setLastModifiedTime(file, time);
+            }
+        });
     }
 
     public Snapshot snapshot() {
         stampNewFiles();
         Snapshot snapshot = new Snapshot(new TreeMap<>(), new TreeMap<>());
-        forEachFile(
-                (file, attributes) -> {
-                    snapshot.files.put(file, Files.readAllBytes(file));
-                    snapshot.modified.put(file, attributes.lastModifiedTime());
-                });
+        forEachFile((file, attributes) -> {
+            snapshot.files.put(file, Files.readAllBytes(file));
+            snapshot.modified.put(file, attributes.lastModifiedTime());
+        });
         return snapshot;
     }
 

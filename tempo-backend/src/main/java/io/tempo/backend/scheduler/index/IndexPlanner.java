@@ -90,10 +90,8 @@ final class IndexPlanner {
         state.worthwhile.stream()
                 .filter(block -> !state.failed.contains(block.blockId()))
                 .sorted(Comparator.comparing(BlockMeta::endTime).thenComparing(BlockMeta::blockId))
-                .forEach(
-                        b ->
-                                days.computeIfAbsent(IndexStore.dayOf(b), _ -> new ArrayList<>())
-                                        .add(b));
+                .forEach(b ->
+                        days.computeIfAbsent(IndexStore.dayOf(b), _ -> new ArrayList<>()).add(b));
         consolidated.keySet().retainAll(days.keySet());
         Choice choice = new Choice(state);
         for (Map.Entry<LocalDate, List<BlockMeta>> day : days.entrySet()) {
@@ -140,12 +138,9 @@ final class IndexPlanner {
             this.isQuiet = ends.getLast().plus(quiet).isBefore(state.now);
             boolean expiring =
                     blocks.compacted().stream()
-                            .anyMatch(
-                                    block ->
-                                            !blocks.isReplaced(block.meta().blockId())
-                                                    && !block.meta()
-                                                            .endTime()
-                                                            .isAfter(ends.getFirst()));
+                            .anyMatch(block ->
+                                    !blocks.isReplaced(block.meta().blockId())
+                                            && !block.meta().endTime().isAfter(ends.getFirst()));
             this.expiredUntil = expiring ? ends.getFirst() : Instant.MIN;
             this.large =
                     blocks.live().stream()

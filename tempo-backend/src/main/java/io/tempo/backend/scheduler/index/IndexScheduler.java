@@ -212,11 +212,10 @@ public final class IndexScheduler {
             parts.store().tenants().forEach(this::of);
             searchDue = parts.clocks().monotonic().plus(SEARCH_INTERVAL);
         }
-        tenants.forEach(
-                (tenant, indexing) -> {
-                    boolean mayRefresh = !parts.clocks().hasPassed(LONGEST_CALL, began);
-                    attempt(tenant, () -> indexing.update(mayRefresh));
-                });
+        tenants.forEach((tenant, indexing) -> {
+            boolean mayRefresh = !parts.clocks().hasPassed(LONGEST_CALL, began);
+            attempt(tenant, () -> indexing.update(mayRefresh));
+        });
         tenants.values().removeIf(TenantIndexing::isGone);
     }
 

@@ -154,12 +154,11 @@ public final class LocalRedactions {
         ProcessNames names = ProcessNames.of(context);
         Optional<String> own = names.own();
         if (own.isPresent() && !document.path(KEY).has(own.get())) {
-            state.change(
-                    stored -> {
-                        // A single process that had this disk before is covered by this one.
-                        stored.withObjectProperty(KEY).remove(names.disk());
-                        stored.withObjectProperty(KEY).putObject(own.get());
-                    });
+            state.change(stored -> {
+                // A single process that had this disk before is covered by this one.
+                stored.withObjectProperty(KEY).remove(names.disk());
+                stored.withObjectProperty(KEY).putObject(own.get());
+            });
         }
     }
 

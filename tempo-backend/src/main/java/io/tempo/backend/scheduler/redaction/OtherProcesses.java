@@ -104,15 +104,14 @@ public final class OtherProcesses {
         String warning =
                 "process %s did not answer, so its disk was not covered; if it starts again with that disk, repeat the redaction"
                         .formatted(name);
-        stateStore.changeDocument(
-                document -> {
-                    document.withObjectProperty(LocalRedactions.KEY).remove(name);
-                    Redactions.write(
-                            Redactions.read(document).stream()
-                                    .map(r -> r.done() == null ? r.withWarning(warning) : r)
-                                    .toList(),
-                            document);
-                });
+        stateStore.changeDocument(document -> {
+            document.withObjectProperty(LocalRedactions.KEY).remove(name);
+            Redactions.write(
+                    Redactions.read(document).stream()
+                            .map(r -> r.done() == null ? r.withWarning(warning) : r)
+                            .toList(),
+                    document);
+        });
         awaited.remove(name);
         givenUp.add(name);
         LOG.warn("redaction: {}", warning);

@@ -237,13 +237,10 @@ public final class RedactionRun {
             String before = redaction.rewritten() == null ? null : redaction.waitingFor();
             return failures(unexamined(known.blocks())).stream()
                     .findFirst()
-                    .map(
-                            failure ->
-                                    "%sa job on block %s failed, will retry: %s"
-                                            .formatted(
-                                                    Redaction.BLOCKED,
-                                                    failure.block(),
-                                                    failure.reason()))
+                    .map(failure ->
+                            "%sa job on block %s failed, will retry: %s"
+                                    .formatted(
+                                            Redaction.BLOCKED, failure.block(), failure.reason()))
                     .or(() -> Optional.ofNullable(before));
         }
         return redaction.hidden() == null || redaction.rewritten() == null

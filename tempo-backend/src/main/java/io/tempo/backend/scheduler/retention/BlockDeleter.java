@@ -80,10 +80,9 @@ public final class BlockDeleter {
             blocks.compacted().forEach(block -> marked.add(block.meta().blockId()));
             markedInFuture
                     .entrySet()
-                    .removeIf(
-                            seen ->
-                                    seen.getValue().tenant.equals(tenant.value())
-                                            && !marked.contains(seen.getKey()));
+                    .removeIf(seen ->
+                            seen.getValue().tenant.equals(tenant.value())
+                                    && !marked.contains(seen.getKey()));
         }
     }
 

@@ -121,17 +121,15 @@ final class DeletionBatch {
                         .collect(Collectors.groupingBy(folder -> folder.successor.orElseThrow()));
         Map<UUID, Successors.Presence> found = new ConcurrentHashMap<>();
         forEach(inputs.keySet(), id -> id, id -> found.put(id, successors.presence(tenant, id)));
-        inputs.forEach(
-                (successor, linked) -> {
-                    Successors.Presence presence = found.get(successor);
-                    for (Folder folder : linked) {
-                        if (presence == null
-                                || !successors.allowDeleting(
-                                        tenant, folder.id(), successor, presence)) {
-                            folders.remove(folder.id());
-                        }
-                    }
-                });
+        inputs.forEach((successor, linked) -> {
+            Successors.Presence presence = found.get(successor);
+            for (Folder folder : linked) {
+                if (presence == null
+                        || !successors.allowDeleting(tenant, folder.id(), successor, presence)) {
+                    folders.remove(folder.id());
+                }
+            }
+        });
     }
 
     private void unlinkPredecessors(Folder folder) throws IOException {

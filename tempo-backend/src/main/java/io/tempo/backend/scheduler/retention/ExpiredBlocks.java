@@ -126,10 +126,9 @@ public final class ExpiredBlocks {
                     }
                 });
         List<Expired> expired = new ArrayList<>();
-        candidates.forEach(
-                (id, block) ->
-                        found.getOrDefault(id, Optional.empty())
-                                .ifPresent(e -> expired.add(new Expired(block, e))));
+        candidates.forEach((id, block) ->
+                found.getOrDefault(id, Optional.empty())
+                        .ifPresent(e -> expired.add(new Expired(block, e))));
         return expired;
     }
 

@@ -276,15 +276,13 @@ public final class Retention {
                                 });
             }
         }
-        byReason.forEach(
-                (reason, blocks) ->
-                        LOG.info(
-                                "retention marked {} blocks of tenant {} ({} bytes) for deletion:"
-                                        + " {}",
-                                blocks.size(),
-                                tenant.id(),
-                                bytes(blocks),
-                                reason));
+        byReason.forEach((reason, blocks) ->
+                LOG.info(
+                        "retention marked {} blocks of tenant {} ({} bytes) for deletion:" + " {}",
+                        blocks.size(),
+                        tenant.id(),
+                        bytes(blocks),
+                        reason));
     }
 
     private void measureHolds(RetentionPlan.Tenant planned, RetentionPlan plan) throws IOException {
@@ -316,10 +314,8 @@ public final class Retention {
         Instant oldest = context.clocks().now().minus(policy.blocks());
         List<BlockMeta> spared =
                 tenant.live().stream()
-                        .filter(
-                                block ->
-                                        policy.isSpared(
-                                                block, stateStore.state().retention().since()))
+                        .filter(block ->
+                                policy.isSpared(block, stateStore.state().retention().since()))
                         .filter(block -> block.endTime().isBefore(oldest))
                         .toList();
         if (!spared.isEmpty() && spareLogged.add(tenant.id())) {

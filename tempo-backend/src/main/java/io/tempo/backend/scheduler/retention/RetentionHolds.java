@@ -212,10 +212,9 @@ public final class RetentionHolds {
             if (context.sizes().of(affected) > bulk || plan.isIncomplete(tenant.id())) {
                 Cause cause = changed ? Cause.POLICY : Cause.CLOCK;
                 String detail =
-                        change.orElseGet(
-                                () ->
-                                        "the clock shows %s, and retention last ran at %s"
-                                                .formatted(seconds(now), seconds(trusted)));
+                        change.orElseGet(() ->
+                                "the clock shows %s, and retention last ran at %s"
+                                        .formatted(seconds(now), seconds(trusted)));
                 holds.add(
                         new Hold(
                                 UUID.randomUUID(),
@@ -347,15 +346,14 @@ public final class RetentionHolds {
                 .map(block -> block.expiry().hold())
                 .filter(id -> id != null && !state().isHeld(id))
                 .distinct()
-                .map(
-                        id ->
-                                new Hold(
-                                        id,
-                                        tenant.id(),
-                                        Cause.POLICY,
-                                        "the record of an earlier delay was lost",
-                                        Instant.EPOCH,
-                                        Duration.ZERO))
+                .map(id ->
+                        new Hold(
+                                id,
+                                tenant.id(),
+                                Cause.POLICY,
+                                "the record of an earlier delay was lost",
+                                Instant.EPOCH,
+                                Duration.ZERO))
                 .toList();
     }
 

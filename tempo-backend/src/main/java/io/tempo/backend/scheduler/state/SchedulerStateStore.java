@@ -118,12 +118,11 @@ public final class SchedulerStateStore {
      * @throws IOException as {@link #change}; the changes stay deferred
      */
     public void flushUnless(Predicate<SchedulerState> isStored) throws IOException {
-        inTurn(
-                () -> {
-                    if (!isStored.test(stored)) {
-                        flush();
-                    }
-                });
+        inTurn(() -> {
+            if (!isStored.test(stored)) {
+                flush();
+            }
+        });
     }
 
     /**
@@ -181,13 +180,12 @@ public final class SchedulerStateStore {
     private void write(Consumer<ObjectNode> change) throws IOException {
         List<Deferred> batch = deferredChanges();
         try {
-            lease.update(
-                    document -> {
-                        if (!batch.isEmpty()) {
-                            apply(before -> after(batch, before), document);
-                        }
-                        change.accept(document);
-                    });
+            lease.update(document -> {
+                if (!batch.isEmpty()) {
+                    apply(before -> after(batch, before), document);
+                }
+                change.accept(document);
+            });
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
@@ -217,15 +215,14 @@ public final class SchedulerStateStore {
      * @throws IOException as {@link Lease#renew}
      */
     public void renew() throws IOException {
-        inTurn(
-                () -> {
-                    if (deferredChanges().isEmpty()) {
-                        lease.renew();
-                        reload(0);
-                    } else {
-                        flush();
-                    }
-                });
+        inTurn(() -> {
+            if (deferredChanges().isEmpty()) {
+                lease.renew();
+                reload(0);
+            } else {
+                flush();
+            }
+        });
     }
 
     /**

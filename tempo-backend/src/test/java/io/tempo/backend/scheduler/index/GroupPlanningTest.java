@@ -157,11 +157,9 @@ class GroupPlanningTest {
     @Test
     void atAMillionSpansGroupsKeepToAHashRange() throws IOException {
         addHistory(Duration.ofDays(1), Duration.ofSeconds(19));
-        live.replaceAll(
-                block ->
-                        block.withHashRange(
-                                HashRange.part(
-                                        1, 4, block.blockId().getLeastSignificantBits() % 16)));
+        live.replaceAll(block ->
+                block.withHashRange(
+                        HashRange.part(1, 4, block.blockId().getLeastSignificantBits() % 16)));
         Map<UUID, HashRange> ranges =
                 live.stream().collect(Collectors.toMap(BlockMeta::blockId, BlockMeta::hashRange));
 

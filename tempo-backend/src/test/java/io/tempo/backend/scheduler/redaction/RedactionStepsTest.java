@@ -319,11 +319,10 @@ final class RedactionStepsTest {
     void aSearchCoversABlockThatGoesMissingDuringTheWaitForTheLock() throws Exception {
         redactions.submit(BY_QUERY);
         FutureTask<Void> steps =
-                new FutureTask<>(
-                        () -> {
-                            redactions.maintain();
-                            return null;
-                        });
+                new FutureTask<>(() -> {
+                    redactions.maintain();
+                    return null;
+                });
         BlockMeta damaged;
         synchronized (kit.jobLock) {
             Thread thread = Thread.ofPlatform().start(steps);

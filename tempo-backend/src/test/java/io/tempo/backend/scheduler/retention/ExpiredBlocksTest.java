@@ -231,13 +231,9 @@ final class ExpiredBlocksTest {
         assertThatIOException().isThrownBy(() -> expired.restore(TENANT, old));
         assertThatIOException().isThrownBy(() -> expired.adoptStranded(TENANT));
         assertThatIOException()
-                .isThrownBy(
-                        () ->
-                                marker.replace(
-                                        TENANT,
-                                        List.of(live.blockId()),
-                                        Optional.empty(),
-                                        List.of()));
+                .isThrownBy(() ->
+                        marker.replace(
+                                TENANT, List.of(live.blockId()), Optional.empty(), List.of()));
 
         assertThat(written).isEmpty();
         assertThat(kit.isLive(live)).isTrue();

@@ -100,10 +100,8 @@ final class RetentionHoldsTest {
 
     /** Makes the state that of version 0.9 to 0.12. */
     private void upgradeFrom(int minor) throws IOException {
-        changeState(
-                s ->
-                        new RetentionState(
-                                s.since(), s.lastPass(), s.policies(), s.holds(), minor > 11));
+        changeState(s ->
+                new RetentionState(s.since(), s.lastPass(), s.policies(), s.holds(), minor > 11));
     }
 
     private void stopFor(Duration outage) throws IOException {

@@ -268,14 +268,13 @@ final class RetentionPassTest {
     void anInterruptEndsTheWorkOnATenant() throws IOException {
         BlockMeta first = kit.block(OLD);
         BlockMeta second = kit.block(OLD);
-        kit.objects.failWhen(
-                (operation, key) -> {
-                    if (operation.equals("rename")) {
-                        kit.objects.heal();
-                        Thread.currentThread().interrupt();
-                        throw new InterruptedIOException(key);
-                    }
-                });
+        kit.objects.failWhen((operation, key) -> {
+            if (operation.equals("rename")) {
+                kit.objects.heal();
+                Thread.currentThread().interrupt();
+                throw new InterruptedIOException(key);
+            }
+        });
 
         try {
             retention.run();

@@ -295,12 +295,11 @@ public final class SchedulerKit {
 
     /** Makes one of the scheduler's operations fail on the keys with a prefix. */
     public void fail(String operation, String prefix) {
-        objects.failWhen(
-                (attempted, key) -> {
-                    if (attempted.equals(operation) && key.startsWith(prefix)) {
-                        throw new IOException("no answer for " + key);
-                    }
-                });
+        objects.failWhen((attempted, key) -> {
+            if (attempted.equals(operation) && key.startsWith(prefix)) {
+                throw new IOException("no answer for " + key);
+            }
+        });
     }
 
     /** Something that happens in the middle of the scheduler's work. */
@@ -310,24 +309,22 @@ public final class SchedulerKit {
 
     /** Lets something happen once, before an operation of the scheduler on a key. */
     public void before(String operation, String key, Event event) {
-        objects.failWhen(
-                (attempted, other) -> {
-                    if (attempted.equals(operation) && other.equals(key)) {
-                        objects.heal();
-                        event.happen();
-                    }
-                });
+        objects.failWhen((attempted, other) -> {
+            if (attempted.equals(operation) && other.equals(key)) {
+                objects.heal();
+                event.happen();
+            }
+        });
     }
 
     /** Collects the keys of one of the scheduler's operations from now on. */
     public List<String> record(String operation) {
         List<String> keys = new CopyOnWriteArrayList<>();
-        objects.failWhen(
-                (attempted, key) -> {
-                    if (attempted.equals(operation)) {
-                        keys.add(key);
-                    }
-                });
+        objects.failWhen((attempted, key) -> {
+            if (attempted.equals(operation)) {
+                keys.add(key);
+            }
+        });
         return keys;
     }
 }

@@ -37,13 +37,11 @@ final class Binder {
                                                 .map(RecordComponent::getType)
                                                 .toArray(Class<?>[]::new)),
                                 Arrays.stream(all)
-                                        .map(
-                                                one ->
-                                                        new Component(
-                                                                key(one),
-                                                                one.getGenericType(),
-                                                                one.isAnnotationPresent(
-                                                                        Inline.class)))
+                                        .map(one ->
+                                                new Component(
+                                                        key(one),
+                                                        one.getGenericType(),
+                                                        one.isAnnotationPresent(Inline.class)))
                                         .toList());
                     } catch (NoSuchMethodException e) {
                         throw new AssertionError("every record has a canonical constructor", e);
@@ -66,11 +64,8 @@ final class Binder {
         Layout layout = LAYOUTS.get(type);
         Object[] values =
                 layout.components.stream()
-                        .map(
-                                one ->
-                                        convert(
-                                                one.type,
-                                                one.isInline ? section : section.get(one.key)))
+                        .map(one ->
+                                convert(one.type, one.isInline ? section : section.get(one.key)))
                         .toArray();
         try {
             return type.cast(layout.constructor.newInstance(values));

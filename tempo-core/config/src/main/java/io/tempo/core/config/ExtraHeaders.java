@@ -58,16 +58,15 @@ public record ExtraHeaders(List<Header> usable, List<String> problems) {
         }
         List<Header> usable = new ArrayList<>();
         List<String> problems = new ArrayList<>();
-        entries.forEach(
-                (name, entry) -> {
-                    try {
-                        usable.add(header((String) name, entry));
-                    } catch (IllegalArgumentException e) {
-                        problems.add(
-                                "has the entry '%s', which is not sent: %s"
-                                        .formatted(name, e.getMessage()));
-                    }
-                });
+        entries.forEach((name, entry) -> {
+            try {
+                usable.add(header((String) name, entry));
+            } catch (IllegalArgumentException e) {
+                problems.add(
+                        "has the entry '%s', which is not sent: %s"
+                                .formatted(name, e.getMessage()));
+            }
+        });
         return new ExtraHeaders(List.copyOf(usable), List.copyOf(problems));
     }
 

@@ -60,13 +60,12 @@ public final class CountHistogram {
      */
     void add(CountHistogram other, CountSpec ofOther, CountSpec spec) {
         long first = Math.min(firstSecond, other.firstSecond);
-        other.cells.forEach(
-                (step, bin, more) -> {
-                    long second = ofOther.startSecond() + step * ofOther.stepSeconds();
-                    if (spec.covers(second)) {
-                        add(spec, second, bin, more);
-                    }
-                });
+        other.cells.forEach((step, bin, more) -> {
+            long second = ofOther.startSecond() + step * ofOther.stepSeconds();
+            if (spec.covers(second)) {
+                add(spec, second, bin, more);
+            }
+        });
         if (ofOther.stepSeconds() > 1) {
             firstSecond = first;
             lastSecond = Math.max(lastSecond, other.lastSecond);
@@ -84,35 +83,33 @@ public final class CountHistogram {
             long fromSecond,
             long toSecond) {
         Supplier<CountHistogram> sum = Suppliers.memoize(target::get);
-        cells.forEach(
-                (step, bin, more) -> {
-                    long second = own.startSecond() + step * own.stepSeconds();
-                    if (second >= fromSecond && second < toSecond) {
-                        CountHistogram to = sum.get();
-                        to.cells.add(spec.stepOf(second), bin, more);
-                        to.count += more;
-                        to.firstSecond = Math.min(to.firstSecond, Math.max(second, firstSecond));
-                        long last = Math.min(second + own.stepSeconds() - 1, lastSecond);
-                        to.lastSecond = Math.max(to.lastSecond, last);
-                    }
-                });
+        cells.forEach((step, bin, more) -> {
+            long second = own.startSecond() + step * own.stepSeconds();
+            if (second >= fromSecond && second < toSecond) {
+                CountHistogram to = sum.get();
+                to.cells.add(spec.stepOf(second), bin, more);
+                to.count += more;
+                to.firstSecond = Math.min(to.firstSecond, Math.max(second, firstSecond));
+                long last = Math.min(second + own.stepSeconds() - 1, lastSecond);
+                to.lastSecond = Math.max(to.lastSecond, last);
+            }
+        });
     }
 
     /** Adds the scaled counts of a sample that has the steps of {@code spec}. */
     void add(CountHistogram sample, CountSpec spec, Expansion expansion) {
         // Counts are whole numbers. Carrying the remainder over keeps their total right.
         double[] remainder = {0};
-        sample.cells.forEach(
-                (sampledStep, bin, more) ->
-                        expansion.expand(
-                                (int) sampledStep,
-                                (step, weight) -> {
-                                    remainder[0] += weight * (double) more;
-                                    long whole = Math.round(remainder[0]);
-                                    remainder[0] -= (double) whole;
-                                    long second = spec.startSecond() + step * spec.stepSeconds();
-                                    add(spec, second, bin, whole);
-                                }));
+        sample.cells.forEach((sampledStep, bin, more) ->
+                expansion.expand(
+                        (int) sampledStep,
+                        (step, weight) -> {
+                            remainder[0] += weight * (double) more;
+                            long whole = Math.round(remainder[0]);
+                            remainder[0] -= (double) whole;
+                            long second = spec.startSecond() + step * spec.stepSeconds();
+                            add(spec, second, bin, whole);
+                        }));
     }
 
     /**
@@ -124,9 +121,8 @@ public final class CountHistogram {
             return true;
         }
         boolean[] found = {false};
-        cells.forEach(
-                (step, _, _) ->
-                        found[0] |= spec.covers(own.startSecond() + step * own.stepSeconds()));
+        cells.forEach((step, _, _) ->
+                found[0] |= spec.covers(own.startSecond() + step * own.stepSeconds()));
         return found[0];
     }
 

@@ -90,14 +90,11 @@ public final class CountTable {
     public double[] tracesBySteps() {
         double[] all = new double[(int) spec.steps()];
         of(CountKey.Kind.TRACE)
-                .forEach(
-                        (stratum, tally) ->
-                                tally.cells()
-                                        .forEach(
-                                                (step, _, more) ->
-                                                        all[(int) step] +=
-                                                                stratum.adjustedCount()
-                                                                        * (double) more));
+                .forEach((stratum, tally) ->
+                        tally.cells()
+                                .forEach((step, _, more) ->
+                                        all[(int) step] +=
+                                                stratum.adjustedCount() * (double) more));
         return all;
     }
 
@@ -107,12 +104,11 @@ public final class CountTable {
      * @param other must have the same steps as this table, or steps of one second
      */
     public void add(CountTable other) {
-        other.tallies.forEach(
-                (stratum, tally) -> {
-                    if (spec.counts(stratum.kind()) && tally.isIn(other.spec, spec)) {
-                        tally(stratum).add(tally, other.spec, spec);
-                    }
-                });
+        other.tallies.forEach((stratum, tally) -> {
+            if (spec.counts(stratum.kind()) && tally.isIn(other.spec, spec)) {
+                tally(stratum).add(tally, other.spec, spec);
+            }
+        });
     }
 
     /**
@@ -123,12 +119,11 @@ public final class CountTable {
         CountTable both = new CountTable(spec);
         for (boolean withErrors : new boolean[] {true, false}) {
             (withErrors ? other : this)
-                    .tallies.forEach(
-                            (stratum, tally) -> {
-                                if (withErrors == (stratum.outcome() != Outcome.NO_ERRORS)) {
-                                    both.tally(stratum).add(tally, spec, spec);
-                                }
-                            });
+                    .tallies.forEach((stratum, tally) -> {
+                        if (withErrors == (stratum.outcome() != Outcome.NO_ERRORS)) {
+                            both.tally(stratum).add(tally, spec, spec);
+                        }
+                    });
         }
         return both;
     }
@@ -138,12 +133,11 @@ public final class CountTable {
      * {@code toSecond}. Each is added to the step of this table in which it begins.
      */
     public void add(CountTable other, long fromSecond, long toSecond) {
-        other.tallies.forEach(
-                (stratum, tally) -> {
-                    if (spec.counts(stratum.kind())) {
-                        tally.addTo(() -> tally(stratum), spec, other.spec, fromSecond, toSecond);
-                    }
-                });
+        other.tallies.forEach((stratum, tally) -> {
+            if (spec.counts(stratum.kind())) {
+                tally.addTo(() -> tally(stratum), spec, other.spec, fromSecond, toSecond);
+            }
+        });
     }
 
     /** Adds the scaled counts of a sample, which must have the same time range and steps. */

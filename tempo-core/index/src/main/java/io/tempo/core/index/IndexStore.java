@@ -414,14 +414,13 @@ public final class IndexStore {
                 object -> {
                     if (object.key().endsWith('/' + BLOCK_INDEX)) {
                         BlockStore.blockOf(object.key())
-                                .ifPresent(
-                                        block ->
-                                                ofBlocks.put(
-                                                        block,
-                                                        new IndexEntry(
-                                                                object.key(),
-                                                                object.size(),
-                                                                List.of(block))));
+                                .ifPresent(block ->
+                                        ofBlocks.put(
+                                                block,
+                                                new IndexEntry(
+                                                        object.key(),
+                                                        object.size(),
+                                                        List.of(block))));
                     } else if (object.size() >= LEAST_EARLY_BYTES) {
                         BlockStore.blockOf(object.key()).ifPresent(large::add);
                     }

@@ -45,14 +45,10 @@ class CountTableProperties {
         Map<List<Object>, Long> cells = new HashMap<>();
         countTable
                 .tallies()
-                .forEach(
-                        (stratum, tally) ->
-                                tally.cells()
-                                        .forEach(
-                                                (step, bin, count) ->
-                                                        cells.put(
-                                                                List.of(stratum, step, bin),
-                                                                count)));
+                .forEach((stratum, tally) ->
+                        tally.cells()
+                                .forEach((step, bin, count) ->
+                                        cells.put(List.of(stratum, step, bin), count)));
         return cells;
     }
 

@@ -49,10 +49,9 @@ public final class SpanOutcomes {
                                                     Conventions.MICROMETER_OUTCOME,
                                                     Conventions.ERROR_TYPE))
                                     .flatMap(List::stream)
-                                    .map(
-                                            key ->
-                                                    new TableColumn.Attribute(
-                                                            AttributeScope.SPAN, key, true)))
+                                    .map(key ->
+                                            new TableColumn.Attribute(
+                                                    AttributeScope.SPAN, key, true)))
                     .toList();
 
     private static final List<SpanOutcome> BY_ID = List.of(SpanOutcome.values());

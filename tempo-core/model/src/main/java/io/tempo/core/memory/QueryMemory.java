@@ -342,12 +342,11 @@ public final class QueryMemory {
         if (waiting.isEmpty()) {
             return;
         }
-        waiting.forEach(
-                r ->
-                        r.rank =
-                                r.job.equals(leader)
-                                        ? Long.MIN_VALUE
-                                        : r.overtakes ? Long.MIN_VALUE + 1 : r.job.query.rank());
+        waiting.forEach(r ->
+                r.rank =
+                        r.job.equals(leader)
+                                ? Long.MIN_VALUE
+                                : r.overtakes ? Long.MIN_VALUE + 1 : r.job.query.rank());
         waiting.sort(ORDER);
         long room = room();
         leaderMayRun &= pool.isHeapFull();

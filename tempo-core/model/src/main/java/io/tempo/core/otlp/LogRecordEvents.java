@@ -58,10 +58,9 @@ public final class LogRecordEvents {
         spans(traces)
                 .filter(LogRecordEvents::isRecord)
                 .sorted(Comparator.comparing(Span::getStartTimeUnixNano, Long::compareUnsigned))
-                .forEach(
-                        record ->
-                                events.computeIfAbsent(Id.ofParent(record), _ -> new ArrayList<>())
-                                        .addAll(record.getEventsList()));
+                .forEach(record ->
+                        events.computeIfAbsent(Id.ofParent(record), _ -> new ArrayList<>())
+                                .addAll(record.getEventsList()));
         Set<Id> owners =
                 spans(traces)
                         .filter(span -> !isRecord(span))

@@ -41,12 +41,11 @@ final class MemoryPoolTest {
                                         MemoryCategory.SCAN, bytes, waits::countDown, () -> false),
                         Thread::startVirtualThread);
         waits.await();
-        return granted.whenComplete(
-                (_, failure) -> {
-                    if (failure != null) {
-                        job.close();
-                    }
-                });
+        return granted.whenComplete((_, failure) -> {
+            if (failure != null) {
+                job.close();
+            }
+        });
     }
 
     @Test

@@ -95,18 +95,16 @@ class AttributeTruncationProperties {
             case 2 -> value.setDoubleValue(random.nextDouble());
             case 3, 4 ->
                     random.ints(4)
-                            .forEach(
-                                    _ ->
-                                            value.getArrayValueBuilder()
-                                                    .addValues(nested(random, depth - 1)));
+                            .forEach(_ ->
+                                    value.getArrayValueBuilder()
+                                            .addValues(nested(random, depth - 1)));
             default ->
                     random.ints(4)
-                            .forEach(
-                                    i ->
-                                            value.getKvlistValueBuilder()
-                                                    .addValuesBuilder()
-                                                    .setKey("é" + i)
-                                                    .setValue(nested(random, depth - 1)));
+                            .forEach(i ->
+                                    value.getKvlistValueBuilder()
+                                            .addValuesBuilder()
+                                            .setKey("é" + i)
+                                            .setValue(nested(random, depth - 1)));
         }
         return value.build();
     }

@@ -142,12 +142,11 @@ class SpanFieldsProperties {
     private static List<String> texts(List<KeyValue> attributes) {
         AttributeValue value = new AttributeValue();
         return attributes.stream()
-                .map(
-                        a -> {
-                            byte[] bytes = a.getValue().toByteArray();
-                            value.read(bytes, 0, bytes.length);
-                            return a.getKey() + "=" + value.text();
-                        })
+                .map(a -> {
+                    byte[] bytes = a.getValue().toByteArray();
+                    value.read(bytes, 0, bytes.length);
+                    return a.getKey() + "=" + value.text();
+                })
                 .toList();
     }
 

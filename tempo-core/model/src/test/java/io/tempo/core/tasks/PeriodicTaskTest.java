@@ -34,16 +34,15 @@ class PeriodicTaskTest {
     @Test
     void noFailureEndsTheTask() {
         try (PeriodicTask task =
-                task(
-                        () -> {
-                            switch (runs.incrementAndGet()) {
-                                case 1 -> throw new IOException("disk");
-                                case 2 -> throw new IllegalStateException("bug");
-                                case 3 -> throw new OutOfMemoryError("heap");
-                                case 4 -> Thread.currentThread().interrupt();
-                                default -> {}
-                            }
-                        })) {
+                task(() -> {
+                    switch (runs.incrementAndGet()) {
+                        case 1 -> throw new IOException("disk");
+                        case 2 -> throw new IllegalStateException("bug");
+                        case 3 -> throw new OutOfMemoryError("heap");
+                        case 4 -> Thread.currentThread().interrupt();
+                        default -> {}
+                    }
+                })) {
             task.start(Duration.ofMillis(1));
             Eventually.until("it runs again", () -> runs.get() > 5);
             assertThat(failures()).isEqualTo(3);
@@ -58,10 +57,9 @@ class PeriodicTaskTest {
         log.setFilter(record -> !logged.add(record.getMessage()));
         AtomicReference<String> reason = new AtomicReference<>("disk");
         try (PeriodicTask task =
-                task(
-                        () -> {
-                            throw new IOException(reason.get());
-                        })) {
+                task(() -> {
+                    throw new IOException(reason.get());
+                })) {
             assertThat(task.runOnce()).isFalse();
             task.runOnce();
             reason.set("network");
@@ -78,16 +76,15 @@ class PeriodicTaskTest {
     void wakingStartsARunAndClosingInterruptsIt() {
         AtomicBoolean interrupted = new AtomicBoolean();
         try (PeriodicTask task =
-                task(
-                        () -> {
-                            runs.incrementAndGet();
-                            try {
-                                new CountDownLatch(1).await();
-                            } catch (InterruptedException e) {
-                                interrupted.set(true);
-                                throw new InterruptedIOException("interrupted");
-                            }
-                        })) {
+                task(() -> {
+                    runs.incrementAndGet();
+                    try {
+                        new CountDownLatch(1).await();
+                    } catch (InterruptedException e) {
+                        interrupted.set(true);
+                        throw new InterruptedIOException("interrupted");
+                    }
+                })) {
             task.wake();
             task.start(Duration.ofDays(365_000));
             Eventually.until("it runs", () -> runs.get() == 1);

@@ -98,10 +98,8 @@ public final class ChildJvm implements AutoCloseable {
                             "--sun-misc-unsafe-memory-access=allow"));
             ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                     .filter(option -> option.startsWith("-javaagent:") && option.contains("jacoco"))
-                    .forEach(
-                            agent ->
-                                    command.addAll(
-                                            List.of(agent, "-XX:+AllowArchivingWithJavaAgent")));
+                    .forEach(agent ->
+                            command.addAll(List.of(agent, "-XX:+AllowArchivingWithJavaAgent")));
             command.addAll(options);
             command.addAll(List.of("-cp", classPath, mainClass));
             command.addAll(arguments);

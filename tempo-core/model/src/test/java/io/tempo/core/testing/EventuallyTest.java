@@ -27,13 +27,12 @@ class EventuallyTest {
 
     @Test
     void whatAConditionThrowsEndsTheWait() {
-        assertThatThrownBy(
-                        () ->
-                                Eventually.until(
-                                        "it is there",
-                                        () -> {
-                                            throw new IOException("refused");
-                                        }))
+        assertThatThrownBy(() ->
+                        Eventually.until(
+                                "it is there",
+                                () -> {
+                                    throw new IOException("refused");
+                                }))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("it is there")
                 .hasMessageContaining("refused");
@@ -47,19 +46,15 @@ class EventuallyTest {
 
     @Test
     void aWaitThatFailsSaysWhatItLastSaw() {
-        assertThatThrownBy(
-                        () ->
-                                Eventually.value(
-                                        "there are two", this::interruptAtThree, n -> n == 2))
+        assertThatThrownBy(() ->
+                        Eventually.value("there are two", this::interruptAtThree, n -> n == 2))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("there are two; last seen: 3");
         assertThat(Thread.interrupted()).as("stays interrupted").isTrue();
         asked.set(0);
-        assertThatThrownBy(
-                        () ->
-                                Eventually.passes(
-                                        "all is well",
-                                        () -> assertThat(interruptAtThree()).isZero()))
+        assertThatThrownBy(() ->
+                        Eventually.passes(
+                                "all is well", () -> assertThat(interruptAtThree()).isZero()))
                 .hasMessageContaining("all is well; last seen: ")
                 .hasMessageContaining("3")
                 .hasCauseInstanceOf(AssertionError.class);

@@ -130,15 +130,14 @@ final class Membership {
             gapRead = reads;
             pollWanted = reads;
         }
-        found.forEach(
-                (id, heartbeat) -> {
-                    if (heartbeat.isPresent()) {
-                        members.put(id, present(members.get(id), heartbeat.get(), observed));
-                    } else if (members.computeIfPresent(id, (_, seen) -> gone(seen)) == null) {
-                        // A member that was never read may have stored blocks.
-                        pollWanted = reads;
-                    }
-                });
+        found.forEach((id, heartbeat) -> {
+            if (heartbeat.isPresent()) {
+                members.put(id, present(members.get(id), heartbeat.get(), observed));
+            } else if (members.computeIfPresent(id, (_, seen) -> gone(seen)) == null) {
+                // A member that was never read may have stored blocks.
+                pollWanted = reads;
+            }
+        });
         applyLease();
     }
 

@@ -61,11 +61,10 @@ public record MembershipSnapshot(List<Entry> entries, Optional<String> doubt) {
     public Optional<Member> otherOwner(UUID block, Predicate<Member> eligible) {
         List<Entry> owners =
                 entries.stream()
-                        .filter(
-                                entry ->
-                                        entry.state == State.SELF
-                                                || (entry.state == State.ACTIVE
-                                                        && eligible.test(entry.member)))
+                        .filter(entry ->
+                                entry.state == State.SELF
+                                        || (entry.state == State.ACTIVE
+                                                && eligible.test(entry.member)))
                         .toList();
         long[] keys = owners.stream().map(Entry::member).mapToLong(Rendezvous::key).toArray();
         long item = block.getMostSignificantBits() ^ block.getLeastSignificantBits();

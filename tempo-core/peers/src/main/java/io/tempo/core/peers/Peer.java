@@ -269,11 +269,10 @@ public final class Peer {
                 "another replica has taken over this replica's log, because it missed its"
                         + " heartbeats or did not respond at {}; rejoining with a new log",
                 self.address());
-        afterStoring(
-                () -> {
-                    announced = false;
-                    requests.forgetAll();
-                });
+        afterStoring(() -> {
+            announced = false;
+            requests.forgetAll();
+        });
         probes.replaced(self);
         become(self.withId(ids.get()));
         // A write that was under way may have created a deleted object again.

@@ -79,18 +79,17 @@ final class Probes {
         // A crash loop leaves several incarnations of one name, which all count as one presumption.
         Set<String> presumedBefore = Set.copyOf(presumedNames);
         Map<UUID, Answer> byId = new HashMap<>();
-        found.forEach(
-                (other, answer) -> {
-                    byId.put(other.id(), answer);
-                    boolean sameName = other.name().equals(self.name());
-                    if (answer == Answer.RUNNING) {
-                        running(other, sameName);
-                    } else if (ownEarlier.contains(other.id())) {
-                        endedAtNanos.putIfAbsent(other.id(), times.now());
-                    } else if (answer == Answer.ABSENT || sameName) {
-                        absent(other, presumedBefore.contains(other.name()));
-                    }
-                });
+        found.forEach((other, answer) -> {
+            byId.put(other.id(), answer);
+            boolean sameName = other.name().equals(self.name());
+            if (answer == Answer.RUNNING) {
+                running(other, sameName);
+            } else if (ownEarlier.contains(other.id())) {
+                endedAtNanos.putIfAbsent(other.id(), times.now());
+            } else if (answer == Answer.ABSENT || sameName) {
+                absent(other, presumedBefore.contains(other.name()));
+            }
+        });
         answers = byId;
         endedAtNanos.keySet().retainAll(byId.keySet());
         absentAtHeartbeat.keySet().retainAll(byId.keySet());

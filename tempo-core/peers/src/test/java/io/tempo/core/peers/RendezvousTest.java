@@ -18,14 +18,13 @@ class RendezvousTest {
     /** Names of a StatefulSet differ in one character, and some trace ids count up. */
     private final long[] keys =
             IntStream.range(0, 8)
-                    .mapToObj(
-                            i ->
-                                    new Member(
-                                            UUID.randomUUID(),
-                                            "tempo-" + i,
-                                            "",
-                                            PeersConfig.Log.values()[0],
-                                            ""))
+                    .mapToObj(i ->
+                            new Member(
+                                    UUID.randomUUID(),
+                                    "tempo-" + i,
+                                    "",
+                                    PeersConfig.Log.values()[0],
+                                    ""))
                     .mapToLong(Rendezvous::key)
                     .toArray();
 

@@ -113,13 +113,12 @@ final class ClaimRules {
 
     private String describe(Map<String, Object> claims) {
         return names.stream()
-                .map(
-                        name -> {
-                            Optional<Object> claim = claim(claims, name);
-                            return claim.isEmpty()
-                                    ? name + " is missing"
-                                    : name + " is " + Identity.abridged(values(claim).toList());
-                        })
+                .map(name -> {
+                    Optional<Object> claim = claim(claims, name);
+                    return claim.isEmpty()
+                            ? name + " is missing"
+                            : name + " is " + Identity.abridged(values(claim).toList());
+                })
                 .collect(Collectors.joining(", "));
     }
 

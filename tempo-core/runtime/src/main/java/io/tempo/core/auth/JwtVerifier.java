@@ -91,18 +91,17 @@ final class JwtVerifier implements AutoCloseable {
             return CompletableFuture.completedFuture(known.identity());
         }
         CompletableFuture<Identity> result = new CompletableFuture<>();
-        Thread.startVirtualThread(
-                () -> {
-                    try {
-                        JWTClaimsSet claims = claims(token);
-                        Identity identity = rules.identity(claims.getClaims());
-                        Instant expires = claims.getExpirationTime().toInstant();
-                        accepted.put(sha256, new Accepted(identity, expires, token.length()));
-                        result.complete(identity);
-                    } catch (AuthenticationException | RuntimeException | Error e) {
-                        result.completeExceptionally(e);
-                    }
-                });
+        Thread.startVirtualThread(() -> {
+            try {
+                JWTClaimsSet claims = claims(token);
+                Identity identity = rules.identity(claims.getClaims());
+                Instant expires = claims.getExpirationTime().toInstant();
+                accepted.put(sha256, new Accepted(identity, expires, token.length()));
+                result.complete(identity);
+            } catch (AuthenticationException | RuntimeException | Error e) {
+                result.completeExceptionally(e);
+            }
+        });
         return result;
     }
 

@@ -78,11 +78,10 @@ public final class HttpPoster implements AutoCloseable {
         connections = builder.build();
         // java.net.URI rejects host names with an underscore.
         forwarding =
-                proxy.filter(
-                                through ->
-                                        through.protocol() == ForwardProxy.Protocol.HTTP
-                                                && !url.isTls()
-                                                && !url.host().contains("_"))
+                proxy.filter(through ->
+                                through.protocol() == ForwardProxy.Protocol.HTTP
+                                        && !url.isTls()
+                                        && !url.host().contains("_"))
                         .map(HttpPoster::forwardingClient)
                         .orElse(null);
     }

@@ -48,20 +48,19 @@ public final class RequestAuthenticators {
             throws IOException {
         List<Source> sources = new ArrayList<>();
         config.basicAuth()
-                .ifPresent(
-                        basic -> {
-                            Value user =
-                                    new Value(
-                                            key + ".basic_auth.username",
-                                            new Secret(basic.username()),
-                                            basic.usernameFile());
-                            Value password =
-                                    new Value(
-                                            key + ".basic_auth.password",
-                                            basic.password(),
-                                            basic.passwordFile());
-                            sources.add(() -> basic(user.get() + ":" + password.get()));
-                        });
+                .ifPresent(basic -> {
+                    Value user =
+                            new Value(
+                                    key + ".basic_auth.username",
+                                    new Secret(basic.username()),
+                                    basic.usernameFile());
+                    Value password =
+                            new Value(
+                                    key + ".basic_auth.password",
+                                    basic.password(),
+                                    basic.passwordFile());
+                    sources.add(() -> basic(user.get() + ":" + password.get()));
+                });
         if (config.bearerToken().isSet() || !config.bearerTokenFile().isEmpty()) {
             Value token =
                     new Value(
@@ -69,15 +68,14 @@ public final class RequestAuthenticators {
             sources.add(() -> "Bearer " + token.get());
         }
         config.authorization()
-                .ifPresent(
-                        own -> {
-                            Value text =
-                                    new Value(
-                                            key + ".authorization.credentials",
-                                            own.credentials(),
-                                            own.credentialsFile());
-                            sources.add(() -> own.type() + " " + text.get());
-                        });
+                .ifPresent(own -> {
+                    Value text =
+                            new Value(
+                                    key + ".authorization.credentials",
+                                    own.credentials(),
+                                    own.credentialsFile());
+                    sources.add(() -> own.type() + " " + text.get());
+                });
         if (sources.size() + config.oauth2().stream().count() + sigv4.stream().count() > 1) {
             throw new IOException(
                     key

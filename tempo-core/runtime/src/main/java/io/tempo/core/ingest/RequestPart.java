@@ -85,11 +85,8 @@ public record RequestPart(Fingerprint request, Optional<BitSet> spans) {
 
     /** The ordinals that this part lacks, of a request with so many spans. */
     int[] missing(int spanCount) {
-        return spans.map(
-                        stored ->
-                                IntStream.range(0, spanCount)
-                                        .filter(span -> !stored.get(span))
-                                        .toArray())
+        return spans.map(stored ->
+                        IntStream.range(0, spanCount).filter(span -> !stored.get(span)).toArray())
                 .orElseGet(() -> new int[0]);
     }
 }

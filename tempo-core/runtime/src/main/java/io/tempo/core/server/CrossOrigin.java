@@ -67,14 +67,13 @@ public final class CrossOrigin {
     public static Function<HttpService, HttpService> forQueries(Optional<CorsConfig> config) {
         Function<HttpService, HttpService> cors =
                 config.filter(c -> !c.allowedOrigins().isEmpty())
-                        .map(
-                                c ->
-                                        decorator(
-                                                c,
-                                                !c.allowedOrigins().contains(ANY),
-                                                HttpMethod.GET,
-                                                HttpMethod.HEAD,
-                                                HttpMethod.POST))
+                        .map(c ->
+                                decorator(
+                                        c,
+                                        !c.allowedOrigins().contains(ANY),
+                                        HttpMethod.GET,
+                                        HttpMethod.HEAD,
+                                        HttpMethod.POST))
                         .orElse(Function.identity());
         return service -> cors.apply(service.decorate(ANSWER_OPTIONS));
     }
@@ -125,11 +124,10 @@ public final class CrossOrigin {
     private static Pattern origins(List<String> allowed) {
         return Pattern.compile(
                 allowed.stream()
-                        .map(
-                                origin ->
-                                        Arrays.stream(origin.split("\\*", -1))
-                                                .map(Pattern::quote)
-                                                .collect(Collectors.joining(".*")))
+                        .map(origin ->
+                                Arrays.stream(origin.split("\\*", -1))
+                                        .map(Pattern::quote)
+                                        .collect(Collectors.joining(".*")))
                         .collect(Collectors.joining("|")),
                 Pattern.CASE_INSENSITIVE);
     }

@@ -355,12 +355,11 @@ public final class Gate implements DecoratingHttpServiceFunction {
 
     private void countSender(Access access, RequestException refusal) {
         if (access == Access.WRITE) {
-            refusedSenders.updateAndGet(
-                    before ->
-                            new RefusedSenders(
-                                    before == null ? 1 : before.requests + 1,
-                                    Instant.now(),
-                                    refusal.getMessage()));
+            refusedSenders.updateAndGet(before ->
+                    new RefusedSenders(
+                            before == null ? 1 : before.requests + 1,
+                            Instant.now(),
+                            refusal.getMessage()));
         }
     }
 

@@ -142,15 +142,14 @@ public record ClientTls(
         if (skipVerify) {
             clients.tlsNoVerify();
         }
-        clients.tlsCustomizer(
-                context -> {
-                    context.protocols(protocols);
-                    identity.ifPresent(context::keyManager);
-                    authorities.ifPresent(context::trustManager);
-                    if (!ciphers.isEmpty()) {
-                        context.ciphers(ciphers);
-                    }
-                });
+        clients.tlsCustomizer(context -> {
+            context.protocols(protocols);
+            identity.ifPresent(context::keyManager);
+            authorities.ifPresent(context::trustManager);
+            if (!ciphers.isEmpty()) {
+                context.ciphers(ciphers);
+            }
+        });
     }
 
     /** The certificates, for clients that use Java's TLS; they also need {@link #parameters}. */

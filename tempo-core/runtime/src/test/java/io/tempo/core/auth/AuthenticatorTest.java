@@ -311,10 +311,8 @@ class AuthenticatorTest {
     @Test
     void theInternalTokenIsOptionalAndHasOneSource() throws IOException {
         assertThat(InternalToken.of(config("{tokens_file: tokens.yaml}")).secret()).isEmpty();
-        assertThatThrownBy(
-                        () ->
-                                InternalToken.of(
-                                        config("{internal_token: a, internal_token_file: b}")))
+        assertThatThrownBy(() ->
+                        InternalToken.of(config("{internal_token: a, internal_token_file: b}")))
                 .hasMessageContaining("not both");
     }
 

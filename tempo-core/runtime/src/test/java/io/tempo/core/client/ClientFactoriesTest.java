@@ -79,15 +79,13 @@ final class ClientFactoriesTest {
                 Server replacement = serverAt("127.0.0.2", old.activeLocalPort());
                 ClientFactory connections =
                         ClientFactories.builder()
-                                .domainNameResolverCustomizer(
-                                        resolver ->
-                                                resolver.resolvedAddressTypes(
-                                                                ResolvedAddressTypes.IPV4_ONLY)
-                                                        .searchDomains(List.of())
-                                                        .serverAddresses(
-                                                                (InetSocketAddress)
-                                                                        dns
-                                                                                .getLocalSocketAddress()))
+                                .domainNameResolverCustomizer(resolver ->
+                                        resolver.resolvedAddressTypes(
+                                                        ResolvedAddressTypes.IPV4_ONLY)
+                                                .searchDomains(List.of())
+                                                .serverAddresses(
+                                                        (InetSocketAddress)
+                                                                dns.getLocalSocketAddress()))
                                 .build()) {
             Thread.startVirtualThread(() -> serveNames(dns));
             BlockingWebClient client =

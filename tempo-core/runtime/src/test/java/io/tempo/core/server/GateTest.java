@@ -93,14 +93,10 @@ class GateTest {
                 ConfigLoader.loadYaml("test.yaml", yaml.replace("FILE", file.toString())).config();
         tokens =
                 config.auth()
-                        .map(
-                                a ->
-                                        // As an issuer may, the file names any tenants.
-                                        Authenticator.start(
-                                                a,
-                                                true,
-                                                Clock.systemUTC(),
-                                                new SimpleMeterRegistry()))
+                        .map(a ->
+                                // As an issuer may, the file names any tenants.
+                                Authenticator.start(
+                                        a, true, Clock.systemUTC(), new SimpleMeterRegistry()))
                         .orElse(null);
         gate =
                 new Gate(

@@ -113,9 +113,8 @@ public final class PrometheusServer implements AutoCloseable {
         String path = System.getenv().getOrDefault("PATH", "");
         return Pattern.compile(File.pathSeparator, Pattern.LITERAL)
                 .splitAsStream(path)
-                .anyMatch(
-                        folder ->
-                                !folder.isEmpty() && Files.isExecutable(Path.of(folder, program)));
+                .anyMatch(folder ->
+                        !folder.isEmpty() && Files.isExecutable(Path.of(folder, program)));
     }
 
     /** Its address: {@code http://127.0.0.1:12345}. */

@@ -90,13 +90,11 @@ public final class DedicatedColumnChoice {
             }
         }
         List<DedicatedColumn> more = new ArrayList<>();
-        counts.forEach(
-                (column, count) -> {
-                    if ((long) count * FREQUENT_ONE_IN >= owners.count
-                            && !columns.contains(column)) {
-                        more.add(column);
-                    }
-                });
+        counts.forEach((column, count) -> {
+            if ((long) count * FREQUENT_ONE_IN >= owners.count && !columns.contains(column)) {
+                more.add(column);
+            }
+        });
         more.sort(
                 Comparator.comparingInt((DedicatedColumn column) -> -counts.get(column))
                         .thenComparing(DedicatedColumn::name));

@@ -44,10 +44,8 @@ public final class Neighbours {
                 all.stream()
                         .filter(other -> !own.contains(other.blockId()))
                         .filter(other -> other.hashRange().overlaps(block.hashRange()))
-                        .filter(
-                                other ->
-                                        FragmentSource.areNeighbours(
-                                                times, FragmentSource.timesOf(other)))
+                        .filter(other ->
+                                FragmentSource.areNeighbours(times, FragmentSource.timesOf(other)))
                         .sorted(
                                 Comparator.comparingDouble(
                                         other -> gap(times, FragmentSource.timesOf(other))))

@@ -165,10 +165,8 @@ public final class SplitFinder {
          * without a cached result, then the other blocks; small blocks before large ones.
          */
         long listingCost() {
-            return block().map(
-                            block ->
-                                    block.totalObjects()
-                                            + (cached.compared().isEmpty() ? 0 : 1L << 40))
+            return block().map(block ->
+                            block.totalObjects() + (cached.compared().isEmpty() ? 0 : 1L << 40))
                     .orElse(0L);
         }
     }
@@ -289,10 +287,8 @@ public final class SplitFinder {
         List<SourceCursor> cheapest =
                 cursors.stream()
                         .sorted(
-                                Comparator.comparing(
-                                                (SourceCursor cursor) ->
-                                                        !cursor.isTarget
-                                                                && cursor.block().isPresent())
+                                Comparator.comparing((SourceCursor cursor) ->
+                                                !cursor.isTarget && cursor.block().isPresent())
                                         .thenComparingLong(SourceCursor::listingCost))
                         .toList();
         List<SourceCursor> listed = new ArrayList<>();
@@ -327,17 +323,14 @@ public final class SplitFinder {
                         .sum();
         TraceId last =
                 open.stream()
-                        .map(
-                                cursor -> {
-                                    TraceIds run = cursor.ids.element();
-                                    int share =
-                                            (int) (TABLE_IDS / total * cursor.runs * run.size());
-                                    return run.get(
-                                            Math.min(
-                                                    run.size() - 1,
-                                                    cursor.position
-                                                            + Math.max(LEAST_SHARE, share)));
-                                })
+                        .map(cursor -> {
+                            TraceIds run = cursor.ids.element();
+                            int share = (int) (TABLE_IDS / total * cursor.runs * run.size());
+                            return run.get(
+                                    Math.min(
+                                            run.size() - 1,
+                                            cursor.position + Math.max(LEAST_SHARE, share)));
+                        })
                         .min(Comparator.naturalOrder())
                         .orElseThrow();
         Map<SourceCursor, TraceIds> taken = new LinkedHashMap<>();
@@ -372,12 +365,11 @@ public final class SplitFinder {
                 run -> owners.get(run).rank < other.rank,
                 (run, id) ->
                         found.computeIfAbsent(owners.get(run), _ -> new ArrayList<>()).add(id));
-        found.forEach(
-                (cursor, ids) -> {
-                    TraceIds traces = TraceIds.of(ids);
-                    add(cursor, other, traces);
-                    keepPair(cursor, other, traces);
-                });
+        found.forEach((cursor, ids) -> {
+            TraceIds traces = TraceIds.of(ids);
+            add(cursor, other, traces);
+            keepPair(cursor, other, traces);
+        });
     }
 
     private void add(SourceCursor cursor, SourceCursor other, TraceIds shared) {

@@ -41,17 +41,16 @@ final class DedicatedColumnChoiceTest {
     @Test
     void whatManyHaveGetsAColumnOfItsType() {
         assertThat(
-                        choose(
-                                (spans, i) -> {
-                                    spans.attribute("user", "u" + i).attribute("size", (long) i);
-                                    spans.attribute("ratio", 0.5).attribute("url.path", "/");
-                                    if (i % 20 == 0) {
-                                        spans.event(1, "e", Map.of("exception.type", "E"));
-                                    }
-                                    if (i % 21 == 0) {
-                                        spans.attribute("rare", "x");
-                                    }
-                                }))
+                        choose((spans, i) -> {
+                            spans.attribute("user", "u" + i).attribute("size", (long) i);
+                            spans.attribute("ratio", 0.5).attribute("url.path", "/");
+                            if (i % 20 == 0) {
+                                spans.event(1, "e", Map.of("exception.type", "E"));
+                            }
+                            if (i % 21 == 0) {
+                                spans.attribute("rare", "x");
+                            }
+                        }))
                 .containsExactlyInAnyOrder(
                         new DedicatedColumn(
                                 AttributeScope.RESOURCE,
@@ -90,18 +89,16 @@ final class DedicatedColumnChoiceTest {
     @Test
     void aChoiceStaysWhileItFits() {
         List<DedicatedColumn> first =
-                choose(
-                        (spans, i) ->
-                                spans.attribute("a", "1").attribute("b", "2").attribute("c", "3"));
+                choose((spans, i) ->
+                        spans.attribute("a", "1").attribute("b", "2").attribute("c", "3"));
         // One more is too rare, one of the others is missing.
         assertThat(
-                        choose(
-                                (spans, i) -> {
-                                    spans.attribute("c", "3").attribute("a", "1");
-                                    if (i % 50 == 0) {
-                                        spans.attribute("d", "4");
-                                    }
-                                }))
+                        choose((spans, i) -> {
+                            spans.attribute("c", "3").attribute("a", "1");
+                            if (i % 50 == 0) {
+                                spans.attribute("d", "4");
+                            }
+                        }))
                 .isSameAs(first);
         assertThat(choose((spans, i) -> spans.attribute("d", "4").attribute("a", "1")))
                 .contains(span("d", DedicatedColumn.Type.STRING));
@@ -128,14 +125,13 @@ final class DedicatedColumnChoiceTest {
                                 .forEach(n -> spans.attribute("third" + n, 1L));
         assertThat(choose(aThird)).hasSize(room + 1);
         List<DedicatedColumn> chosen =
-                choose(
-                        (spans, i) -> {
-                            aThird.accept(spans, i);
-                            spans.attribute("all", 1L);
-                            if (i % 2 == 0) {
-                                spans.attribute("half", 1L);
-                            }
-                        });
+                choose((spans, i) -> {
+                    aThird.accept(spans, i);
+                    spans.attribute("all", 1L);
+                    if (i % 2 == 0) {
+                        spans.attribute("half", 1L);
+                    }
+                });
         assertThat(chosen)
                 .hasSize(room + 1)
                 .contains(span("all", DedicatedColumn.Type.INT))

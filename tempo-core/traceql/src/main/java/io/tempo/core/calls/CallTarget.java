@@ -39,12 +39,10 @@ public record CallTarget(Kind kind, String name, String rpcService) {
         return "span:callTarget =~ "
                 + MessageNormalizer.literal(
                         names.stream()
-                                .map(
-                                        name ->
-                                                name.replace("#", "%23")
-                                                        .replaceAll(
-                                                                "[\\\\.+*?()|\\[\\]{}^$]", "\\\\$0")
-                                                        .replace("<ip>", "[^ /]+"))
+                                .map(name ->
+                                        name.replace("#", "%23")
+                                                .replaceAll("[\\\\.+*?()|\\[\\]{}^$]", "\\\\$0")
+                                                .replace("<ip>", "[^ /]+"))
                                 .collect(
                                         Collectors.joining(
                                                 "|", "(database|external):(", ")(#.*)?")));

@@ -35,10 +35,9 @@ public final class Calls {
                             ServiceNamer.COLUMNS,
                             Dependencies.COLUMNS,
                             Conventions.RPC_SERVICE.stream()
-                                    .map(
-                                            key ->
-                                                    new TableColumn.Attribute(
-                                                            AttributeScope.SPAN, key, true))
+                                    .map(key ->
+                                            new TableColumn.Attribute(
+                                                    AttributeScope.SPAN, key, true))
                                     .toList())
                     .<TableColumn>flatMap(List::stream)
                     .toList();

@@ -251,10 +251,9 @@ final class Cause {
 
     private List<Failure> notRepeated(int[] siblings) {
         List<Failure> failed = propagation.notRetried(siblings);
-        failed.removeIf(
-                one ->
-                        propagation.succeededLater(one.span())
-                                || propagation.succeededLater(one.error().span()));
+        failed.removeIf(one ->
+                propagation.succeededLater(one.span())
+                        || propagation.succeededLater(one.error().span()));
         return failed;
     }
 
@@ -376,10 +375,8 @@ final class Cause {
                                 error.isTimeout() ? tree.duration(origin) / DEADLINE_DIVISOR : 0);
                 origins.removeAll(running);
                 running.stream()
-                        .filter(
-                                span ->
-                                        Arrays.stream(tree.children(span))
-                                                .noneMatch(running::contains))
+                        .filter(span ->
+                                Arrays.stream(tree.children(span)).noneMatch(running::contains))
                         .min(
                                 Comparator.comparing((Integer span) -> !tree.isOutgoing(span))
                                         .thenComparingLong(tree::start))

@@ -175,12 +175,10 @@ public final class DetailsReader {
                     .forEach(call -> error.addChain(call.toProto(true).clearFilter()));
         } else if (hint == DetailsHint.CAUSE && span == cause.span()) {
             ErrorChain.of(tree, texts, span)
-                    .forEach(
-                            link ->
-                                    error.addChain(
-                                            link.toBuilder()
-                                                    .setServiceName(
-                                                            shown.apply(link.getServiceName()))));
+                    .forEach(link ->
+                            error.addChain(
+                                    link.toBuilder()
+                                            .setServiceName(shown.apply(link.getServiceName()))));
         }
         int awaited = cause.awaitedBy(span);
         if (awaited != SpanTree.NONE) {
@@ -197,10 +195,8 @@ public final class DetailsReader {
         if (hint == DetailsHint.ERRORS) {
             own.withoutLog()
                     .map(alone -> ErrorKey.masked(alone.toProto(true).clearFilter().build()))
-                    .ifPresent(
-                            alone ->
-                                    error.setWithoutLog(
-                                            alone.setWaitingFor(error.getWaitingFor())));
+                    .ifPresent(alone ->
+                            error.setWithoutLog(alone.setWaitingFor(error.getWaitingFor())));
         }
         return error.setServiceName(service(own.span()))
                 .setUncertain(cause.isUncertain(span))

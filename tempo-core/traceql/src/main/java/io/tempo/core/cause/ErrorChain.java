@@ -67,10 +67,8 @@ final class ErrorChain {
                 .filter(error -> !error.isBug() || error.repeats(bare))
                 .filter(error -> !error.isLoggedApartFrom(bare.span()))
                 .filter(error -> error.hasException() || texts.httpStatus(error.span()) == 0)
-                .filter(
-                        error ->
-                                error.message().length()
-                                        > (error.repeats(bare) ? SHORT_MESSAGE : 0))
+                .filter(error ->
+                        error.message().length() > (error.repeats(bare) ? SHORT_MESSAGE : 0))
                 .map(SpanError::message)
                 .findFirst();
     }

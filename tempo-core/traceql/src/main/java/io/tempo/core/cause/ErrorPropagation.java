@@ -240,9 +240,8 @@ final class ErrorPropagation {
         int lastCall =
                 suspects.isEmpty() ? NONE : lastCall(span, child -> !failures.containsKey(child));
         int lastAttempt = suspects.isEmpty() ? NONE : lastCall(span, _ -> true);
-        suspects.removeIf(
-                child ->
-                        wasHandled(child, own, child.error().isRefusal() ? lastAttempt : lastCall));
+        suspects.removeIf(child ->
+                wasHandled(child, own, child.error().isRefusal() ? lastAttempt : lastCall));
         if (tree.hasFailed(span)) {
             keepFitting(suspects, own);
         }

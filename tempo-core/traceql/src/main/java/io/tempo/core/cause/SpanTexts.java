@@ -395,10 +395,8 @@ final class SpanTexts {
                         keys,
                         _ ->
                                 keys.stream()
-                                        .filter(
-                                                key ->
-                                                        table.attribute(AttributeScope.SPAN, key)
-                                                                != null)
+                                        .filter(key ->
+                                                table.attribute(AttributeScope.SPAN, key) != null)
                                         .toList());
         return first(AttributeScope.SPAN, span, present);
     }

@@ -26,11 +26,10 @@ public final class TraceOutcomes {
     private static final ByteStrings WORDS =
             ByteStrings.of(
                     BY_ID.stream()
-                            .map(
-                                    outcome ->
-                                            outcome == Outcome.NO_ERRORS
-                                                    ? SpanOutcome.OK.word()
-                                                    : outcome.word())
+                            .map(outcome ->
+                                    outcome == Outcome.NO_ERRORS
+                                            ? SpanOutcome.OK.word()
+                                            : outcome.word())
                             .toArray(String[]::new));
 
     private record Found(StringColumn column) {}

@@ -136,18 +136,17 @@ public final class Verdicts {
         SpanError own = SpanError.of(tree, texts, span);
         SpanError alone = own.withoutLog().orElse(own);
         Set<ErrorAnalysis.Trait> traits = EnumSet.allOf(ErrorAnalysis.Trait.class);
-        traits.removeIf(
-                trait ->
-                        !switch (trait) {
-                            case CAUSE -> span == cause.span();
-                            case UNCERTAIN -> error.getUncertain();
-                            case LACKS_CALLEE -> error.getLacksCallee();
-                            case TIMEOUT -> alone.isTimeout();
-                            case HANG_UP -> alone.isHangUp();
-                            case CANCELLATION -> alone.isCancellation();
-                            case UNANSWERED -> own.isUnansweredCall();
-                            case TEXT -> own.hasText();
-                        });
+        traits.removeIf(trait ->
+                !switch (trait) {
+                    case CAUSE -> span == cause.span();
+                    case UNCERTAIN -> error.getUncertain();
+                    case LACKS_CALLEE -> error.getLacksCallee();
+                    case TIMEOUT -> alone.isTimeout();
+                    case HANG_UP -> alone.isHangUp();
+                    case CANCELLATION -> alone.isCancellation();
+                    case UNANSWERED -> own.isUnansweredCall();
+                    case TEXT -> own.hasText();
+                });
         return new ErrorAnalysis.Origin(
                 own.span() - first, typeOf(tree, cause, span, error), error.getMessage(), traits);
     }

@@ -100,11 +100,10 @@ public final class Dependencies {
         databaseServers = names.combining(Dependencies::databaseServer);
         databaseNames = names.combining(Systems::databaseIn);
         withDatabase =
-                names.combining(
-                        (server, database) ->
-                                database.isEmpty()
-                                        ? server
-                                        : server + (server.contains(" ") ? "/" : " ") + database);
+                names.combining((server, database) ->
+                        database.isEmpty()
+                                ? server
+                                : server + (server.contains(" ") ? "/" : " ") + database);
     }
 
     private IntUnaryOperator attribute(List<String> keys, UnaryOperator<String> function) {

@@ -101,17 +101,16 @@ public final class MessageNormalizer {
             masked = IPV6_ADDRESS.matcher(masked).replaceAll(VALUE);
         }
         return WORD.matcher(masked)
-                .replaceAll(
-                        word -> {
-                            String text = word.group(1);
-                            if (text == null) {
-                                return "$0";
-                            }
-                            if (text.chars().noneMatch(MessageNormalizer::marksAnId)) {
-                                return ofWords(text).equals(text) ? "$0" : ID;
-                            }
-                            return DECIMAL.matcher(text).matches() ? NUMBER : ID;
-                        });
+                .replaceAll(word -> {
+                    String text = word.group(1);
+                    if (text == null) {
+                        return "$0";
+                    }
+                    if (text.chars().noneMatch(MessageNormalizer::marksAnId)) {
+                        return ofWords(text).equals(text) ? "$0" : ID;
+                    }
+                    return DECIMAL.matcher(text).matches() ? NUMBER : ID;
+                });
     }
 
     private static boolean marksAnId(int c) {

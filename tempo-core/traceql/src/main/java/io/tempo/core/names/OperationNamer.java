@@ -62,10 +62,9 @@ public final class OperationNamer {
                                             Conventions.PATH_TEMPLATE,
                                             Conventions.NAME_PARTS)
                                     .flatMap(List::stream)
-                                    .map(
-                                            key ->
-                                                    new TableColumn.Attribute(
-                                                            AttributeScope.SPAN, key, true)))
+                                    .map(key ->
+                                            new TableColumn.Attribute(
+                                                    AttributeScope.SPAN, key, true)))
                     .toList();
 
     /**
@@ -149,10 +148,9 @@ public final class OperationNamer {
         sentNames = sent.ids();
         maskedNames = names.mapping(sent.strings(), MessageNormalizer::ofName);
         isChanged =
-                once(
-                        position ->
-                                !names.text(maskedNames.applyAsInt(position))
-                                        .equals(sent.strings().text(position)));
+                once(position ->
+                        !names.text(maskedNames.applyAsInt(position))
+                                .equals(sent.strings().text(position)));
         methods = names.mapping(sent.strings(), name -> isOnlyMethod(name) ? name : "");
         generalNames =
                 names.mapping(

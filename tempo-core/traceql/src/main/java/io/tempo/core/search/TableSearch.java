@@ -194,9 +194,8 @@ final class TableSearch {
             this.traces = traces;
             this.evaluated = evaluated;
             this.reader =
-                    hint.map(
-                            wanted ->
-                                    new DetailsReader(source.stored(), wanted, hints.marksJobs()));
+                    hint.map(wanted ->
+                            new DetailsReader(source.stored(), wanted, hints.marksJobs()));
         }
 
         int indexOf(int trace) {

@@ -119,14 +119,10 @@ class MessageNormalizerTest {
         Random random = new Random(1);
         int ids = 2000;
         assertThat(
-                        Stream.generate(
-                                        () ->
-                                                random.ints(length, 0, alphabet.length())
-                                                        .mapToObj(
-                                                                at ->
-                                                                        alphabet.substring(
-                                                                                at, at + 1))
-                                                        .collect(Collectors.joining()))
+                        Stream.generate(() ->
+                                        random.ints(length, 0, alphabet.length())
+                                                .mapToObj(at -> alphabet.substring(at, at + 1))
+                                                .collect(Collectors.joining()))
                                 .limit(ids)
                                 .map(id -> MessageNormalizer.ofName("GET /items/" + prefix + id))
                                 .collect(

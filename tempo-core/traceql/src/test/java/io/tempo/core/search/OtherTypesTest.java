@@ -87,15 +87,12 @@ class OtherTypesTest {
 
     private static List<String> groups(String query, TraceTable table) {
         return Searches.search(query, List.of(table)).getFirst().spanSets().stream()
-                .map(
-                        set ->
-                                texts(set.attributes())
-                                        + ": "
-                                        + String.join(
-                                                ", ",
-                                                set.spans().stream()
-                                                        .map(OtherTypesTest::text)
-                                                        .toList()))
+                .map(set ->
+                        texts(set.attributes())
+                                + ": "
+                                + String.join(
+                                        ", ",
+                                        set.spans().stream().map(OtherTypesTest::text).toList()))
                 .toList();
     }
 

@@ -199,10 +199,9 @@ final class WordsTest {
                         "at most 64",
                         "{ `timeout` }",
                         "words(\"…\") searches for text")
-                .forEach(
-                        (query, message) ->
-                                assertThatThrownBy(() -> TraceQl.parseAndValidate(query))
-                                        .hasMessageContaining(message));
+                .forEach((query, message) ->
+                        assertThatThrownBy(() -> TraceQl.parseAndValidate(query))
+                                .hasMessageContaining(message));
     }
 
     @Test

@@ -34,11 +34,10 @@ class ZeroIdsTest {
                 .containsExactly(3L, 1L);
         assertThat(Searches.search("{ kind = client }", List.of(source.table())))
                 .singleElement()
-                .satisfies(
-                        trace -> {
-                            assertThat(trace.rootName()).isEqualTo("GET /cart");
-                            assertThat(trace.rootService()).isEqualTo("shop");
-                        });
+                .satisfies(trace -> {
+                    assertThat(trace.rootName()).isEqualTo("GET /cart");
+                    assertThat(trace.rootService()).isEqualTo("shop");
+                });
     }
 
     @ParameterizedTest

@@ -126,13 +126,12 @@ final class DiagnosisApi {
         String text = parameters.text("id").orElse("");
         IncidentId id =
                 IncidentId.parse(text)
-                        .orElseThrow(
-                                () ->
-                                        ApiException.badRequest(
-                                                "invalid id of an incident "
-                                                        + Parameters.quoted(text)
-                                                        + ": expected one such as"
-                                                        + " 20260314-090700-3fa9c1"));
+                        .orElseThrow(() ->
+                                ApiException.badRequest(
+                                        "invalid id of an incident "
+                                                + Parameters.quoted(text)
+                                                + ": expected one such as"
+                                                + " 20260314-090700-3fa9c1"));
         DiagnosisFilter filter =
                 filterOf(Parameters.NONE.with("q", parameters.params().get("q")), caller);
         Set<Incidents.Detail> details = details(parameters);
@@ -185,14 +184,13 @@ final class DiagnosisApi {
                         caller,
                         filter,
                         session -> ErrorGroups.impact(session, filter, step, group))
-                .orElseThrow(
-                        () ->
-                                new ApiException(
-                                        HttpStatus.NOT_FOUND,
-                                        "there is no group of errors "
-                                                + Parameters.quoted(group)
-                                                + " in these traces: use the query and the time"
-                                                + " range that listed it"));
+                .orElseThrow(() ->
+                        new ApiException(
+                                HttpStatus.NOT_FOUND,
+                                "there is no group of errors "
+                                        + Parameters.quoted(group)
+                                        + " in these traces: use the query and the time"
+                                        + " range that listed it"));
     }
 
     ChangeReport changes(Parameters parameters, Caller caller)
@@ -303,10 +301,8 @@ final class DiagnosisApi {
         boolean explains = fields.isPresent() && parameters.bool(Explained.PARAMETER, false);
         Optional<QueryReport> report =
                 fields.filter(_ -> explains)
-                        .map(
-                                _ ->
-                                        new QueryReport(
-                                                filter.nanos().min(), filter.nanos().max(), false));
+                        .map(_ ->
+                                new QueryReport(filter.nanos().min(), filter.nanos().max(), false));
         QueryContext context =
                 api.query(
                         caller,
@@ -325,22 +321,18 @@ final class DiagnosisApi {
                                     session.limitTo(maxTraces == 0 ? Long.MAX_VALUE : maxTraces);
                                     T made = answering.answer(session);
                                     if (session.sampledShare() < 1) {
-                                        fields.ifPresent(
-                                                more ->
-                                                        more.put(
-                                                                "sampledShare",
-                                                                session.sampledShare()));
+                                        fields.ifPresent(more ->
+                                                more.put("sampledShare", session.sampledShare()));
                                     }
                                     return made;
                                 });
-        report.ifPresent(
-                ended ->
-                        fields.orElseThrow()
-                                .set(
-                                        Explained.PARAMETER,
-                                        ended.toJson(
-                                                QueryOutline.of(TraceQl.parse(filter.query())),
-                                                List.of())));
+        report.ifPresent(ended ->
+                fields.orElseThrow()
+                        .set(
+                                Explained.PARAMETER,
+                                ended.toJson(
+                                        QueryOutline.of(TraceQl.parse(filter.query())),
+                                        List.of())));
         return answer;
     }
 

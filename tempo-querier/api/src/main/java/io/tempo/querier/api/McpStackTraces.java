@@ -120,11 +120,10 @@ final class McpStackTraces {
                         .toList();
         Stream<List<KeyValue>> own =
                 spans.stream()
-                        .filter(
-                                span ->
-                                        HexFormat.of()
-                                                .formatHex(span.getSpanId().toByteArray())
-                                                .equals(spanId))
+                        .filter(span ->
+                                HexFormat.of()
+                                        .formatHex(span.getSpanId().toByteArray())
+                                        .equals(spanId))
                         .flatMap(McpStackTraces::attributesOf);
         Stream<List<KeyValue>> logged =
                 spans.stream()

@@ -78,18 +78,16 @@ final class PinApi {
     private static HttpService service(
             Access access, ApiHandler handler, ApiHandler.Endpoint endpoint) {
         return access.apply(
-                handler.service(
-                        call -> {
-                            try {
-                                return endpoint.serve(call);
-                            } catch (RequestException e) {
-                                throw new ApiException(
-                                        HttpStatus.valueOf(e.httpStatus()), e.getMessage());
-                            } catch (IOException e) {
-                                throw new ApiException(
-                                        HttpStatus.SERVICE_UNAVAILABLE, FileFailure.describe(e));
-                            }
-                        }));
+                handler.service(call -> {
+                    try {
+                        return endpoint.serve(call);
+                    } catch (RequestException e) {
+                        throw new ApiException(HttpStatus.valueOf(e.httpStatus()), e.getMessage());
+                    } catch (IOException e) {
+                        throw new ApiException(
+                                HttpStatus.SERVICE_UNAVAILABLE, FileFailure.describe(e));
+                    }
+                }));
     }
 
     private HttpResponse list(ApiCall call) throws IOException {

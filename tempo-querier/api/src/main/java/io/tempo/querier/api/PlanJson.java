@@ -66,9 +66,8 @@ final class PlanJson {
         node.put("estimatedTraces", Math.round(plan.traces()));
         node.put("share", window.share());
         plan.sample()
-                .ifPresent(
-                        sample ->
-                                node.put("sampledSources", sample.counted().size())
-                                        .put("representedSources", sample.representedCount()));
+                .ifPresent(sample ->
+                        node.put("sampledSources", sample.counted().size())
+                                .put("representedSources", sample.representedCount()));
     }
 }

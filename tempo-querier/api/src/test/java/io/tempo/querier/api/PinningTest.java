@@ -43,12 +43,11 @@ final class PinningTest {
         LargeTraces.storeHalves(kit, 2, 4);
         workers = new LocalWorkers(kit.queue, TestQueriers.of(kit.store), 2, 2, 0);
         FaultyObjectStore objects = new FaultyObjectStore(kit.objects);
-        objects.failWhen(
-                (operation, key) -> {
-                    if (operation.equals("put")) {
-                        written.add(key);
-                    }
-                });
+        objects.failWhen((operation, key) -> {
+            if (operation.equals("put")) {
+                written.add(key);
+            }
+        });
         pinning =
                 new Pinning(
                         kit.frontend,

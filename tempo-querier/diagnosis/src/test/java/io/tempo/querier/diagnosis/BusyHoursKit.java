@@ -44,12 +44,11 @@ public final class BusyHoursKit {
     public BusyHoursKit(int operations, long resultCacheBytes) {
         this.operations = operations;
         index.resultCacheBytes = resultCacheBytes;
-        index.onJob(
-                job -> {
-                    if (job instanceof Job.Facts facts) {
-                        jobs.add(facts);
-                    }
-                });
+        index.onJob(job -> {
+            if (job instanceof Job.Facts facts) {
+                jobs.add(facts);
+            }
+        });
     }
 
     /** Writes a block whose requests begin in some seconds after {@link #START}. */

@@ -41,11 +41,10 @@ class GraphQlTest {
 
         assertThat(incidents())
                 .singleElement()
-                .satisfies(
-                        one -> {
-                            assertThat(one.severity()).isEqualTo(Severity.CRITICAL);
-                            assertThat(one.description().figure()).contains("100% of mutation Pay");
-                        });
+                .satisfies(one -> {
+                    assertThat(one.severity()).isEqualTo(Severity.CRITICAL);
+                    assertThat(one.description().figure()).contains("100% of mutation Pay");
+                });
     }
 
     @Test
@@ -91,11 +90,10 @@ class GraphQlTest {
 
         assertThat(incidents())
                 .singleElement()
-                .satisfies(
-                        one -> {
-                            assertThat(one.severity()).isEqualTo(Severity.WARNING);
-                            assertThat(one.impact().requests()).isEqualTo(100);
-                        });
+                .satisfies(one -> {
+                    assertThat(one.severity()).isEqualTo(Severity.WARNING);
+                    assertThat(one.impact().requests()).isEqualTo(100);
+                });
     }
 
     @ParameterizedTest

@@ -376,11 +376,10 @@ final class HashRangesTest {
             assertThat(jobs).anyMatch(job -> job.task() instanceof JoinTask);
             assertThat(jobs)
                     .as("jobs that return all fragments to the query-frontend")
-                    .noneMatch(
-                            job ->
-                                    job.task() instanceof FactTask rows
-                                            && (rows.query() instanceof ListOrphans
-                                                    || rows.query() instanceof ReadFragments));
+                    .noneMatch(job ->
+                            job.task() instanceof FactTask rows
+                                    && (rows.query() instanceof ListOrphans
+                                            || rows.query() instanceof ReadFragments));
         }
     }
 
@@ -391,11 +390,10 @@ final class HashRangesTest {
         }
         assertThat(
                         jobs.stream()
-                                .mapToInt(
-                                        job ->
-                                                job.scope() instanceof Scope.Places some
-                                                        ? some.blocks().size()
-                                                        : 0)
+                                .mapToInt(job ->
+                                        job.scope() instanceof Scope.Places some
+                                                ? some.blocks().size()
+                                                : 0)
                                 .sum())
                 .isBetween(1, 4);
     }
@@ -457,10 +455,9 @@ final class HashRangesTest {
                     .satisfies(job -> assertThat(((Scope.Shares) job.scope()).shares()).hasSize(2));
             assertThat(jobs)
                     .as("no job has a Bloom filter")
-                    .noneMatch(
-                            job ->
-                                    job.task() instanceof FactTask task
-                                            && task.message().getSerializedSize() > 2_000)
+                    .noneMatch(job ->
+                            job.task() instanceof FactTask task
+                                    && task.message().getSerializedSize() > 2_000)
                     .noneMatch(job -> job.task() instanceof JoinTask);
 
             List<WeightedTrace> moved =
@@ -528,10 +525,9 @@ final class HashRangesTest {
             for (long start : List.of(700L, 1700L)) {
                 double estimate =
                         sample.stream()
-                                .filter(
-                                        one ->
-                                                Range.closedOpen(start, start + 1000)
-                                                        .contains(secondOfCharge(one)))
+                                .filter(one ->
+                                        Range.closedOpen(start, start + 1000)
+                                                .contains(secondOfCharge(one)))
                                 .mapToDouble(WeightedTrace::weight)
                                 .sum();
                 assertThat(estimate)
@@ -547,10 +543,8 @@ final class HashRangesTest {
     void rareTracesAreSampledFromAllPartitionsAndOnlyFromTheExactRange() throws Exception {
         try (IndexKit.Server server = store(manySpans(), 1, _ -> 6, 0).server()) {
             assertThat(sample(server, 1200, 1799, ListMatchingTraces.Test.FAILED_OPERATION, 150))
-                    .allMatch(
-                            one ->
-                                    one.weight() == 1
-                                            && one.trace().startNanos() < (START + 1800) * SECOND)
+                    .allMatch(one ->
+                            one.weight() == 1 && one.trace().startNanos() < (START + 1800) * SECOND)
                     .hasSizeGreaterThanOrEqualTo((int) charges(manySpans(), 1200, 1799, 2));
         }
     }

@@ -39,11 +39,10 @@ class LargeRangeTest {
                 .add(NOW, 2_000, order("gold", "sold out"))
                 .add(NOW, 4_000, order("free", ""))
                 .add(NOW, 1, order("free", "books differ"))
-                .inBlocks(
-                        one ->
-                                one.getScopeSpans(0).getSpans(0).getName().equals("check")
-                                        ? random.nextInt(2)
-                                        : 0);
+                .inBlocks(one ->
+                        one.getScopeSpans(0).getSpans(0).getName().equals("check")
+                                ? random.nextInt(2)
+                                : 0);
     }
 
     private static Call order(String plan, String error) {
@@ -85,17 +84,15 @@ class LargeRangeTest {
 
     /** Returns the size of error counts that did not fit, which shows how many were kept apart. */
     private static long errorBytes(SpanSource source, boolean countsSampleFirst) throws Exception {
-        return source.ask(
-                session -> {
-                    FilteredTraces traces =
-                            FilteredTraces.of(session, ALL, 10, Kind.TRACE, Kind.ERROR);
-                    if (countsSampleFirst) {
-                        assertThat(traces.countTable().tallies()).isNotEmpty();
-                    }
-                    assertThat(traces.isExact()).isFalse();
-                    assertThat(traces.errors().isCut()).isTrue();
-                    return traces.errors().memoryBytes();
-                });
+        return source.ask(session -> {
+            FilteredTraces traces = FilteredTraces.of(session, ALL, 10, Kind.TRACE, Kind.ERROR);
+            if (countsSampleFirst) {
+                assertThat(traces.countTable().tallies()).isNotEmpty();
+            }
+            assertThat(traces.isExact()).isFalse();
+            assertThat(traces.errors().isCut()).isTrue();
+            return traces.errors().memoryBytes();
+        });
     }
 
     @Test
@@ -108,11 +105,10 @@ class LargeRangeTest {
         assertThat(requests.warnings()).anyMatch(text -> text.contains("too many traces"));
         assertThat(sampled().map(GOLD).edges())
                 .singleElement()
-                .satisfies(
-                        edge -> {
-                            assertThat(edge.estimated()).isTrue();
-                            assertThat(edge.calls()).isCloseTo(8000, withinPercentage(10));
-                        });
+                .satisfies(edge -> {
+                    assertThat(edge.estimated()).isTrue();
+                    assertThat(edge.calls()).isCloseTo(8000, withinPercentage(10));
+                });
     }
 
     @Test

@@ -203,12 +203,11 @@ class LoggedExceptionsTest {
                     }
                 }
                 List<IncidentReport.Incident> incidents =
-                        source.ask(
-                                        traces ->
-                                                Incidents.find(
-                                                        traces,
-                                                        DiagnosisFilter.of("", 1200, 2699),
-                                                        Set.of()))
+                        source.ask(traces ->
+                                        Incidents.find(
+                                                traces,
+                                                DiagnosisFilter.of("", 1200, 2699),
+                                                Set.of()))
                                 .incidents();
 
                 assertThat(incidents).as("%d without a record", withoutRecord).hasSize(1);
@@ -278,13 +277,12 @@ class LoggedExceptionsTest {
 
     private static Call warned(String type, String message) {
         return logged(type, message)
-                .with(
-                        span ->
-                                span.getEventsBuilder(0)
-                                        .addAttributesBuilder()
-                                        .setKey(LoggedExceptions.SEVERITY)
-                                        .getValueBuilder()
-                                        .setIntValue(13));
+                .with(span ->
+                        span.getEventsBuilder(0)
+                                .addAttributesBuilder()
+                                .setKey(LoggedExceptions.SEVERITY)
+                                .getValueBuilder()
+                                .setIntValue(13));
     }
 
     private static Call logged(String type, String message) {

@@ -306,14 +306,11 @@ class LongRangeTest {
             ServiceMap.Edge counted = kit.count(map(filter)).edges().getFirst();
             assertThat(kit.estimate(map(filter)).edges())
                     .singleElement()
-                    .satisfies(
-                            edge -> {
-                                assertThat(edge.estimated()).isTrue();
-                                assertThat(edge.calls())
-                                        .isCloseTo(counted.calls(), withinPercentage(20));
-                                assertThat(edge.failed())
-                                        .isCloseTo(counted.failed(), withinPercentage(40));
-                            });
+                    .satisfies(edge -> {
+                        assertThat(edge.estimated()).isTrue();
+                        assertThat(edge.calls()).isCloseTo(counted.calls(), withinPercentage(20));
+                        assertThat(edge.failed()).isCloseTo(counted.failed(), withinPercentage(40));
+                    });
         }
     }
 
@@ -324,12 +321,11 @@ class LongRangeTest {
         LongRangeKit own = new LongRangeKit(60, 300);
         own.index.resultCacheBytes = 0;
         Queue<FactQuery> asked = new ConcurrentLinkedQueue<>();
-        own.index.onJob(
-                job -> {
-                    if (job instanceof Job.Facts facts) {
-                        asked.add(facts.task().query());
-                    }
-                });
+        own.index.onJob(job -> {
+            if (job instanceof Job.Facts facts) {
+                asked.add(facts.task().query());
+            }
+        });
         try (IndexKit.Server server = own.index.server()) {
             own.ask(
                     server,

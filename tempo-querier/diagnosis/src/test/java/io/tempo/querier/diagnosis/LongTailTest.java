@@ -63,13 +63,12 @@ class LongTailTest {
                 TRUTH.add("locked for " + tenant, locked ? 1 : 0);
             }
         }
-        SOURCE.inBlocks(
-                one ->
-                        KeyValues.text(one.getResource().getAttributesList(), "service.name")
-                                                .startsWith("shop")
-                                        && random.nextInt(20) == 0
-                                ? 1
-                                : 0);
+        SOURCE.inBlocks(one ->
+                KeyValues.text(one.getResource().getAttributesList(), "service.name")
+                                        .startsWith("shop")
+                                && random.nextInt(20) == 0
+                        ? 1
+                        : 0);
     }
 
     private static String word(int number) {
@@ -126,9 +125,8 @@ class LongTailTest {
         assertThat(map.edges())
                 .filteredOn(edge -> edge.from().equals("service:web"))
                 .hasSize(SERVICES)
-                .allMatch(
-                        edge ->
-                                !edge.estimated()
-                                        && edge.failed() == TRUTH.count("failed in " + edge.to()));
+                .allMatch(edge ->
+                        !edge.estimated()
+                                && edge.failed() == TRUTH.count("failed in " + edge.to()));
     }
 }

@@ -85,13 +85,12 @@ class MaxTracesTest {
                 .add(START, 1, server("web", 1, call("audit", server("audit", 1).named("far"))))
                 .add(START, 2, server("web", 1, message))
                 .add(START, 1, server("web", 1, call("bank.example")))
-                .inBlocks(
-                        one -> {
-                            Span span = one.getScopeSpans(0).getSpans(0);
-                            return span.getName().equals("far")
-                                    ? 2
-                                    : span.getName().equals("check") ? random.nextInt(2) : 0;
-                        });
+                .inBlocks(one -> {
+                    Span span = one.getScopeSpans(0).getSpans(0);
+                    return span.getName().equals("far")
+                            ? 2
+                            : span.getName().equals("check") ? random.nextInt(2) : 0;
+                });
     }
 
     private static Call call(String address, Call... answer) {
@@ -176,12 +175,11 @@ class MaxTracesTest {
     @CsvSource({", 4", "gold, 3", "trial, 1", "free, 0"})
     void errorsAreThoseWithoutALimitAndNeedNoSample(String plan, int groups) throws Exception {
         ErrorReport report =
-                limited(
-                        session -> {
-                            ErrorReport errors = ErrorGroups.report(session, plan(plan), 10);
-                            assertThat(session.sampledShare()).isOne();
-                            return errors;
-                        });
+                limited(session -> {
+                    ErrorReport errors = ErrorGroups.report(session, plan(plan), 10);
+                    assertThat(session.sampledShare()).isOne();
+                    return errors;
+                });
 
         assertThat(report.groups()).hasSize(groups).noneMatch(ErrorReport.Group::estimated);
         assertThat(report)
@@ -197,11 +195,8 @@ class MaxTracesTest {
                         .add(START, 6_000, stock)
                         .add(START, 6_000, server("web", 1, call("stock", stock)))
                         .add(START, 7, server("web", 1, call("stock", stock)).failing("declined"))
-                        .inBlocks(
-                                one ->
-                                        one.getScopeSpans(0).getSpans(0).getName().equals("check")
-                                                ? 1
-                                                : 0);
+                        .inBlocks(one ->
+                                one.getScopeSpans(0).getSpans(0).getName().equals("check") ? 1 : 0);
 
         RequestReport report =
                 withLittleMemory(source, session -> Requests.count(session, plan("gold"), 10));
@@ -279,10 +274,9 @@ class MaxTracesTest {
                         .add(START, 8_000, server("web", 1))
                         .withRandomIds(null)
                         .add(START + 60, 4_000, server("web", 1))
-                        .inBlocks(
-                                one ->
-                                        one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()
-                                                / ((START + 60) * 1_000_000_000L));
+                        .inBlocks(one ->
+                                one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()
+                                        / ((START + 60) * 1_000_000_000L));
 
         RequestReport report =
                 limited(source, SpanSource.PRESENT, session -> Requests.count(session, ALL, 10));
@@ -417,11 +411,8 @@ class MaxTracesTest {
                                 START,
                                 3_000,
                                 server("web", 1, client("web", 1, server("stock", 1).named("far"))))
-                        .inBlocks(
-                                one ->
-                                        one.getScopeSpans(0).getSpans(0).getName().equals("far")
-                                                ? 1
-                                                : 0);
+                        .inBlocks(one ->
+                                one.getScopeSpans(0).getSpans(0).getName().equals("far") ? 1 : 0);
 
         assertCountsAsWithoutLimit(source, ALL);
 
@@ -521,14 +512,13 @@ class MaxTracesTest {
                 splitAtFarSpans(
                         withFrequentSplitCalls().add(START, 2, slowCall("web", "bank.example")));
         Set<ReadWindow> counted = ConcurrentHashMap.newKeySet();
-        source.onJob(
-                job -> {
-                    if (job instanceof Job.Facts facts
-                            && facts.task().query() instanceof CountSpans count
-                            && count.shortcut() == CountSpans.Shortcut.NONE) {
-                        counted.add(count.window());
-                    }
-                });
+        source.onJob(job -> {
+            if (job instanceof Job.Facts facts
+                    && facts.task().query() instanceof CountSpans count
+                    && count.shortcut() == CountSpans.Shortcut.NONE) {
+                counted.add(count.window());
+            }
+        });
 
         assertThat(map(source, SpanSource.PRESENT, ALL).edges())
                 .extracting(Edge::to, Edge::calls)
@@ -588,14 +578,13 @@ class MaxTracesTest {
                         .add(START, 30, order("gold", "sold out"))
                         .inRowGroups();
         Set<Scope.Source> scanned = ConcurrentHashMap.newKeySet();
-        source.onJob(
-                job -> {
-                    if (job instanceof Job.Facts facts
-                            && facts.task().query() instanceof CountSpans count
-                            && count.shortcut() == CountSpans.Shortcut.NONE) {
-                        scanned.add(facts.scope());
-                    }
-                });
+        source.onJob(job -> {
+            if (job instanceof Job.Facts facts
+                    && facts.task().query() instanceof CountSpans count
+                    && count.shortcut() == CountSpans.Shortcut.NONE) {
+                scanned.add(facts.scope());
+            }
+        });
 
         map(source, SpanSource.PRESENT, ALL);
 
@@ -629,10 +618,9 @@ class MaxTracesTest {
                         .within(new ReadBudget(20_000_000, 0, 0, 100, 0, 0, 100_000, 0))
                         .add(START, 1_600, server("web", 1))
                         .add(START, 32, server("web", 1).named("rare"))
-                        .inBlocks(
-                                one ->
-                                        one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()
-                                                / 3_750_000_000L);
+                        .inBlocks(one ->
+                                one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()
+                                        / 3_750_000_000L);
         Question<Long> touched =
                 session ->
                         AttributeSampler.ofSpans(FilteredTraces.of(session, ALL, 10))

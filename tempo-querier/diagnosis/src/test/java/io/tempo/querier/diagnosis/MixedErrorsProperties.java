@@ -163,10 +163,8 @@ class MixedErrorsProperties {
     private void assertIncidents() throws Exception {
         DiagnosisFilter range = range("", RANGE, END - 1);
         List<Incident> found =
-                source.ask(
-                                session ->
-                                        Incidents.find(
-                                                session, range, Set.of(Incidents.Detail.CHART)))
+                source.ask(session ->
+                                Incidents.find(session, range, Set.of(Incidents.Detail.CHART)))
                         .incidents();
         assertThat(found)
                 .extracting(one -> one.cause().message(), one -> one.impact().requests())
@@ -213,13 +211,9 @@ class MixedErrorsProperties {
 
     private List<Finding> findings(int from, int to, String query, String baseline)
             throws Exception {
-        return source.ask(
-                        session ->
-                                SpanSource.changes(
-                                        session,
-                                        range(query, from, to),
-                                        range(baseline, from, to),
-                                        false))
+        return source.ask(session ->
+                        SpanSource.changes(
+                                session, range(query, from, to), range(baseline, from, to), false))
                 .findings();
     }
 

@@ -128,10 +128,8 @@ class QuickIncidentsTest {
                         NOW, session -> AttributePlan.parse(plan).read(session, current, baseline));
 
         assertThat(rounds)
-                .noneMatch(
-                        one ->
-                                one instanceof FactTask rows
-                                        && rows.query() instanceof SampleCallTrees);
+                .noneMatch(one ->
+                        one instanceof FactTask rows && rows.query() instanceof SampleCallTrees);
         if (query.isEmpty()) {
             assertThat(joins()).isZero();
         }

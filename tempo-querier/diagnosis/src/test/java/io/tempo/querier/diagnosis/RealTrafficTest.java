@@ -127,11 +127,10 @@ class RealTrafficTest {
 
         assertThat(incidents())
                 .singleElement()
-                .satisfies(
-                        one -> {
-                            assertThat(one.severity()).isEqualTo(Severity.CRITICAL);
-                            assertThat(one.description().figure()).contains("GET /basket");
-                        });
+                .satisfies(one -> {
+                    assertThat(one.severity()).isEqualTo(Severity.CRITICAL);
+                    assertThat(one.description().figure()).contains("GET /basket");
+                });
     }
 
     @Test
@@ -141,12 +140,11 @@ class RealTrafficTest {
 
         assertThat(incidents())
                 .singleElement()
-                .satisfies(
-                        one -> {
-                            assertThat(one.severity()).isEqualTo(Severity.WARNING);
-                            assertThat(one.description().title())
-                                    .startsWith("shop has sent nothing but health checks");
-                        });
+                .satisfies(one -> {
+                    assertThat(one.severity()).isEqualTo(Severity.WARNING);
+                    assertThat(one.description().title())
+                            .startsWith("shop has sent nothing but health checks");
+                });
     }
 
     @Test
@@ -341,12 +339,10 @@ class RealTrafficTest {
             ServiceMap map = new SpanSource().add(1000, 4, root).inBlocks(blocks).map(ALL);
 
             assertThat(map.edges())
-                    .extracting(
-                            one ->
-                                    "%s > %s: %d of %d"
-                                            .formatted(
-                                                    one.from(), one.to(), one.failed(), one.calls())
-                                            .replace("service:", ""))
+                    .extracting(one ->
+                            "%s > %s: %d of %d"
+                                    .formatted(one.from(), one.to(), one.failed(), one.calls())
+                                    .replace("service:", ""))
                     .containsExactlyInAnyOrderElementsOf(edges);
             assertThat(map.nodes()).allMatch(node -> edges.toString().contains(node.name()));
         }
@@ -493,12 +489,11 @@ class RealTrafficTest {
             Call load = server(random.nextBoolean() ? "cart" : "stock", 1).failing(error);
             source.add(1200 + second, 1, server("web", 1, load).named(route).failing(error));
         }
-        source.inBlocks(
-                one ->
-                        one.getScopeSpans(0).getSpans(0).getParentSpanId().isEmpty()
-                                        || random.nextInt(10) > 0
-                                ? 0
-                                : 1);
+        source.inBlocks(one ->
+                one.getScopeSpans(0).getSpans(0).getParentSpanId().isEmpty()
+                                || random.nextInt(10) > 0
+                        ? 0
+                        : 1);
 
         assertThat(incidents().stream().mapToLong(one -> one.impact().requests()).sum())
                 .isBetween(290L, 300L);
@@ -509,11 +504,10 @@ class RealTrafficTest {
     void aRequestIsNamedByItsApplication(Call root, String expected) throws Exception {
         for (ToLongFunction<ResourceSpans> blocks : splits().subList(0, 2)) {
             assertThat(errors(root.failing("502"), blocks))
-                    .flatMap(
-                            group ->
-                                    group.roots().stream()
-                                            .map(one -> group.service() + " in " + one.operation())
-                                            .toList())
+                    .flatMap(group ->
+                            group.roots().stream()
+                                    .map(one -> group.service() + " in " + one.operation())
+                                    .toList())
                     .contains(expected);
         }
     }

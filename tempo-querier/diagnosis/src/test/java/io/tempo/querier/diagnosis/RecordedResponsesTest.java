@@ -75,15 +75,12 @@ class RecordedResponsesTest {
         }
         Call archive = client("web", 1, server("archive", 1)).with("server.address", "archive");
         return source.add(START + 600, 1, server("web", 1, archive).with("plan", "gold"))
-                .inBlocks(
-                        one -> {
-                            Span span = one.getScopeSpans(0).getSpans(0);
-                            long minute =
-                                    TimeUnit.NANOSECONDS.toMinutes(span.getStartTimeUnixNano());
-                            boolean isLate =
-                                    span.getName().equals("check") && random.nextInt(3) == 0;
-                            return (minute - START / 60) / minutesPerBlock + (isLate ? 1 : 0);
-                        });
+                .inBlocks(one -> {
+                    Span span = one.getScopeSpans(0).getSpans(0);
+                    long minute = TimeUnit.NANOSECONDS.toMinutes(span.getStartTimeUnixNano());
+                    boolean isLate = span.getName().equals("check") && random.nextInt(3) == 0;
+                    return (minute - START / 60) / minutesPerBlock + (isLate ? 1 : 0);
+                });
     }
 
     private static Call order(String plan, String error) {
@@ -124,11 +121,10 @@ class RecordedResponsesTest {
                     case SHARE_OF_TRACES -> FEW_BLOCKS.within(small);
                     case SAMPLE_OF_BLOCKS -> MANY_BLOCKS.within(small);
                 };
-        return source.ask(
-                session -> {
-                    session.limitTo(mode == Mode.MAX_TRACES ? 1_500 : Long.MAX_VALUE);
-                    return JSON.valueToTree(List.of(report.of(session), session.sampledShare()));
-                });
+        return source.ask(session -> {
+            session.limitTo(mode == Mode.MAX_TRACES ? 1_500 : Long.MAX_VALUE);
+            return JSON.valueToTree(List.of(report.of(session), session.sampledShare()));
+        });
     }
 
     @ParameterizedTest

@@ -48,10 +48,8 @@ class RunSearchTest {
 
     private static ChangeReport changes(String traces) throws Exception {
         return traces(traces)
-                .ask(
-                        session ->
-                                Changes.betweenLastRuns(session, ALL, ALL.before(900))
-                                        .quickReport());
+                .ask(session ->
+                        Changes.betweenLastRuns(session, ALL, ALL.before(900)).quickReport());
     }
 
     @ParameterizedTest
@@ -125,11 +123,9 @@ class RunSearchTest {
         SpanSource source =
                 traces("r1").add(1100, 900, REQUEST.inProcess("2")).withAnswerBytes(2 << 20);
         assertThat(
-                        source.ask(
-                                        session ->
-                                                Changes.betweenLastRuns(
-                                                                session, ALL, ALL.before(900))
-                                                        .quickReport())
+                        source.ask(session ->
+                                        Changes.betweenLastRuns(session, ALL, ALL.before(900))
+                                                .quickReport())
                                 .warnings()
                                 .getFirst())
                 .contains("too many");
@@ -144,16 +140,13 @@ class RunSearchTest {
             }
         }
         Set<Scope> scanned = ConcurrentHashMap.newKeySet();
-        source.inBlocks(
-                        one ->
-                                one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()
-                                        / 100_000_000_000L)
-                .onJob(
-                        job -> {
-                            if (job instanceof Job.Scan scan) {
-                                scanned.add(scan.scope());
-                            }
-                        });
+        source.inBlocks(one ->
+                        one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano() / 100_000_000_000L)
+                .onJob(job -> {
+                    if (job instanceof Job.Scan scan) {
+                        scanned.add(scan.scope());
+                    }
+                });
 
         assertThat(search(source, "{ span.merchant = `m1` }").reason()).contains("too many");
         assertThat(scanned).hasSize(1);

@@ -67,18 +67,17 @@ class SharedIncidentsTest {
 
     /** With one source, each detection and each count of errors takes one job. */
     private void start() {
-        kit.onJob(
-                job -> {
-                    if (job.task() instanceof FactTask task) {
-                        if (task.query() instanceof CountRoutes routes
-                                && routes.selectedTraces().filter().isEmpty()
-                                && routes.stepSeconds() == 10) {
-                            detections.incrementAndGet();
-                        } else if (task.query() instanceof CountTraces) {
-                            counts.incrementAndGet();
-                        }
-                    }
-                });
+        kit.onJob(job -> {
+            if (job.task() instanceof FactTask task) {
+                if (task.query() instanceof CountRoutes routes
+                        && routes.selectedTraces().filter().isEmpty()
+                        && routes.stepSeconds() == 10) {
+                    detections.incrementAndGet();
+                } else if (task.query() instanceof CountTraces) {
+                    counts.incrementAndGet();
+                }
+            }
+        });
         server = kit.server();
     }
 
@@ -150,12 +149,9 @@ class SharedIncidentsTest {
         UUID id = new UUID(2, 2);
         AtomicReference<SpanColumns> recent = new AtomicReference<>(requests("", "cart"));
         kit.recent =
-                new RecentSource.InProcess(
-                        _ ->
-                                new FixedView(
-                                        Set.of(id),
-                                        List.of(new MemoryPart(id, recent.get())),
-                                        () -> {}));
+                new RecentSource.InProcess(_ ->
+                        new FixedView(
+                                Set.of(id), List.of(new MemoryPart(id, recent.get())), () -> {}));
         start();
         SpanSource.Question<Integer> alerts =
                 session -> Incidents.states(session, RANGE, Severity.MINOR).size();

@@ -72,12 +72,9 @@ class SmallMemoryTest {
     void everyErrorIsInOneGroupWhoseCountIsExactOrMarked() throws Exception {
         List<ErrorReport.Group> groups =
                 rareErrorsAndAnOutage()
-                        .ask(
-                                session ->
-                                        ErrorGroups.of(
-                                                        FilteredTraces.of(
-                                                                session, ALL, 10, Kind.ERROR))
-                                                .groupsOf(_ -> true));
+                        .ask(session ->
+                                ErrorGroups.of(FilteredTraces.of(session, ALL, 10, Kind.ERROR))
+                                        .groupsOf(_ -> true));
 
         assertThat(groups.stream().mapToLong(ErrorReport.Group::requests).sum())
                 .isEqualTo(RARE + 200);
@@ -167,11 +164,9 @@ class SmallMemoryTest {
         assertThat(map.edges().stream().mapToLong(ServiceMap.Edge::calls).sum())
                 .isEqualTo(calls.values().stream().mapToLong(Long::longValue).sum());
         assertThat(map.edges())
-                .allMatch(
-                        edge ->
-                                edge.estimated()
-                                        || edge.calls()
-                                                == calls.get(List.of(edge.from(), edge.to())));
+                .allMatch(edge ->
+                        edge.estimated()
+                                || edge.calls() == calls.get(List.of(edge.from(), edge.to())));
         assertThat(map.nodes())
                 .filteredOn(node -> !node.name().equals("(others)"))
                 .hasSize(services)

@@ -108,12 +108,11 @@ public final class SpanSource {
         }
 
         public Call with(String key, String value) {
-            return with(
-                    span ->
-                            span.addAttributesBuilder()
-                                    .setKey(key)
-                                    .getValueBuilder()
-                                    .setStringValue(value));
+            return with(span ->
+                    span.addAttributesBuilder()
+                            .setKey(key)
+                            .getValueBuilder()
+                            .setStringValue(value));
         }
 
         /** Of a version of its service. */
@@ -182,10 +181,8 @@ public final class SpanSource {
         }
         call.change().accept(span);
         span.getAttributesList().stream()
-                .filter(
-                        one ->
-                                List.of(VERSION, ENVIRONMENT, NAMESPACE, PROCESS)
-                                        .contains(one.getKey()))
+                .filter(one ->
+                        List.of(VERSION, ENVIRONMENT, NAMESPACE, PROCESS).contains(one.getKey()))
                 .forEach(resource.getResourceBuilder()::addAttributes);
         return end;
     }
@@ -293,13 +290,12 @@ public final class SpanSource {
     }
 
     ServiceMap map(DiagnosisFilter filter) throws IOException, InterruptedException {
-        return ask(
-                traces -> {
-                    MapBuilder map = new MapBuilder(traces, filter);
-                    map.addCalls(traces.now());
-                    map.addLinks();
-                    return map.build();
-                });
+        return ask(traces -> {
+            MapBuilder map = new MapBuilder(traces, filter);
+            map.addCalls(traces.now());
+            map.addLinks();
+            return map.build();
+        });
     }
 
     public static ChangeReport changes(

@@ -104,15 +104,14 @@ class SplitVerdictsTest {
         return List.of(
                 errors.failedRequests(),
                 errors.groups().stream()
-                        .map(
-                                one ->
-                                        List.of(
-                                                one.message(),
-                                                one.failed(),
-                                                one.handled(),
-                                                one.undecided(),
-                                                one.estimated(),
-                                                one.roots()))
+                        .map(one ->
+                                List.of(
+                                        one.message(),
+                                        one.failed(),
+                                        one.handled(),
+                                        one.undecided(),
+                                        one.estimated(),
+                                        one.roots()))
                         .toList(),
                 source.map(ALL).edges().stream()
                         .map(one -> List.of(one.from(), one.to(), one.calls(), one.failed()))
@@ -123,10 +122,9 @@ class SplitVerdictsTest {
     void aTraceThatTwoBlocksHaveIsMarked() throws Exception {
         Call same =
                 server("web", 1)
-                        .with(
-                                span ->
-                                        span.setTraceId(ByteString.copyFromUtf8("sixteen bytes id"))
-                                                .setSpanId(ByteString.copyFromUtf8("one span")));
+                        .with(span ->
+                                span.setTraceId(ByteString.copyFromUtf8("sixteen bytes id"))
+                                        .setSpanId(ByteString.copyFromUtf8("one span")));
         SpanSource source =
                 new SpanSource()
                         .add(1000, 1, inBlock(1, same))

@@ -56,27 +56,24 @@ class StoredCountsProperties {
                             second,
                             200,
                             server("rootless", 1)
-                                    .with(
-                                            span ->
-                                                    span.setParentSpanId(
-                                                            ByteString.copyFromUtf8("not sent"))));
+                                    .with(span ->
+                                            span.setParentSpanId(
+                                                    ByteString.copyFromUtf8("not sent"))));
         }
         source.add(NOW, outage, order("", "no model", ""))
                 .add(NOW + 7, 1, order("books differ", "", ""))
                 .add(NOW + 9, 1, order("", "", "no such address"));
         Map<String, Integer> delays = new HashMap<>(Map.of("mailer", 25));
-        source.inBlocks(
-                one -> {
-                    String service =
-                            KeyValues.text(one.getResource().getAttributesList(), "service.name");
-                    long end =
-                            TimeUnit.NANOSECONDS.toSeconds(
-                                    one.getScopeSpans(0).getSpans(0).getEndTimeUnixNano());
-                    return (end
-                                    + delays.computeIfAbsent(
-                                            service, _ -> random.nextInt(3) * random.nextInt(12)))
-                            / 20;
-                });
+        source.inBlocks(one -> {
+            String service = KeyValues.text(one.getResource().getAttributesList(), "service.name");
+            long end =
+                    TimeUnit.NANOSECONDS.toSeconds(
+                            one.getScopeSpans(0).getSpans(0).getEndTimeUnixNano());
+            return (end
+                            + delays.computeIfAbsent(
+                                    service, _ -> random.nextInt(3) * random.nextInt(12)))
+                    / 20;
+        });
         long orders = 2L + USUAL + FREQUENT + outage;
         long failed = 2L + FREQUENT + outage;
 
@@ -113,22 +110,19 @@ class StoredCountsProperties {
                         tuple("service:web", "service:mailer", orders, 1L, 0L));
 
         ChangeReport changes =
-                source.ask(
-                        traces ->
-                                SpanSource.changes(
-                                        traces,
-                                        RANGE,
-                                        DiagnosisFilter.of("", BEFORE - 1, BEFORE + 98),
-                                        true));
+                source.ask(traces ->
+                        SpanSource.changes(
+                                traces,
+                                RANGE,
+                                DiagnosisFilter.of("", BEFORE - 1, BEFORE + 98),
+                                true));
         assertThat(changes.findings())
                 .singleElement()
-                .satisfies(
-                        finding -> {
-                            assertThat(finding.service()).isEqualTo("fraud");
-                            assertThat(finding.after())
-                                    .isCloseTo(
-                                            (double) outage / (double) orders, withinPercentage(2));
-                        });
+                .satisfies(finding -> {
+                    assertThat(finding.service()).isEqualTo("fraud");
+                    assertThat(finding.after())
+                            .isCloseTo((double) outage / (double) orders, withinPercentage(2));
+                });
 
         DiagnosisFilter ofMailer =
                 DiagnosisFilter.of(
@@ -158,22 +152,20 @@ class StoredCountsProperties {
                         .add(NOW, USUAL, order("", "", ""));
 
         Random random = new Random(1);
-        source.inBlocks(
-                one ->
-                        KeyValues.text(one.getResource().getAttributesList(), "service.name")
-                                                .equals("stock")
-                                        && random.nextInt(4) == 0
-                                ? 1 + random.nextInt(60)
-                                : 0);
+        source.inBlocks(one ->
+                KeyValues.text(one.getResource().getAttributesList(), "service.name")
+                                        .equals("stock")
+                                && random.nextInt(4) == 0
+                        ? 1 + random.nextInt(60)
+                        : 0);
 
         ChangeReport changes =
-                source.ask(
-                        traces ->
-                                SpanSource.changes(
-                                        traces,
-                                        RANGE,
-                                        DiagnosisFilter.of("", BEFORE - 1, BEFORE + 98),
-                                        false));
+                source.ask(traces ->
+                        SpanSource.changes(
+                                traces,
+                                RANGE,
+                                DiagnosisFilter.of("", BEFORE - 1, BEFORE + 98),
+                                false));
 
         assertThat(changes.tree())
                 .filteredOn(node -> node.parent() == null)
@@ -322,16 +314,15 @@ class StoredCountsProperties {
                                                 1,
                                                 server("stock", 1, late.failing("too late")))))
                         .add(NOW, 5, server("web", 1, client("web", 1, server("stock", 1, late))))
-                        .inBlocks(
-                                one ->
-                                        one.getScopeSpans(0).getSpans(0).getName().equals("late")
-                                                ? 2
-                                                : KeyValues.text(
-                                                                        one.getResource()
-                                                                                .getAttributesList(),
-                                                                        "service.name")
-                                                                .length()
-                                                        / 5);
+                        .inBlocks(one ->
+                                one.getScopeSpans(0).getSpans(0).getName().equals("late")
+                                        ? 2
+                                        : KeyValues.text(
+                                                                one.getResource()
+                                                                        .getAttributesList(),
+                                                                "service.name")
+                                                        .length()
+                                                / 5);
         DiagnosisFilter web =
                 DiagnosisFilter.of(
                         "{ resource.service.name = `web` }",
@@ -389,31 +380,26 @@ class StoredCountsProperties {
                         .add(NOW, FREQUENT, order("sold out", "", ""))
                         .add(NOW, 15_000, server("cdn", 1));
         Random random = new Random(1);
-        source.inBlocks(
-                one ->
-                        switch (KeyValues.text(
-                                one.getResource().getAttributesList(), "service.name")) {
-                            case "cdn" -> 0;
-                            case "stock" -> 2L * random.nextInt(2);
-                            default -> 1;
-                        });
+        source.inBlocks(one ->
+                switch (KeyValues.text(one.getResource().getAttributesList(), "service.name")) {
+                    case "cdn" -> 0;
+                    case "stock" -> 2L * random.nextInt(2);
+                    default -> 1;
+                });
         ChangeReport changes =
-                source.ask(
-                        traces ->
-                                SpanSource.changes(
-                                        traces,
-                                        RANGE,
-                                        DiagnosisFilter.of("", BEFORE - 1, BEFORE + 98),
-                                        false));
+                source.ask(traces ->
+                        SpanSource.changes(
+                                traces,
+                                RANGE,
+                                DiagnosisFilter.of("", BEFORE - 1, BEFORE + 98),
+                                false));
         assertThat(changes.tree())
                 .filteredOn(node -> node.service().equals("stock"))
                 .singleElement()
-                .satisfies(
-                        stock -> {
-                            assertThat(stock.current().calls()).isCloseTo(1, withinPercentage(2));
-                            assertThat(stock.current().errorShare())
-                                    .isCloseTo(0.1, withinPercentage(2));
-                        });
+                .satisfies(stock -> {
+                    assertThat(stock.current().calls()).isCloseTo(1, withinPercentage(2));
+                    assertThat(stock.current().errorShare()).isCloseTo(0.1, withinPercentage(2));
+                });
     }
 
     /**

@@ -86,11 +86,10 @@ class StreamsTest {
 
         assertThat(incidents())
                 .singleElement()
-                .satisfies(
-                        one -> {
-                            assertThat(one.severity()).isEqualTo(Severity.CRITICAL);
-                            assertThat(one.kind()).isEqualTo(IncidentKind.ERRORS);
-                        });
+                .satisfies(one -> {
+                    assertThat(one.severity()).isEqualTo(Severity.CRITICAL);
+                    assertThat(one.kind()).isEqualTo(IncidentKind.ERRORS);
+                });
     }
 
     @ParameterizedTest
@@ -129,11 +128,10 @@ class StreamsTest {
 
         assertThat(incidents())
                 .singleElement()
-                .satisfies(
-                        one -> {
-                            assertThat(one.severity()).isEqualTo(Severity.CRITICAL);
-                            assertThat(one.description().title()).contains("no session store");
-                        });
+                .satisfies(one -> {
+                    assertThat(one.severity()).isEqualTo(Severity.CRITICAL);
+                    assertThat(one.description().title()).contains("no session store");
+                });
     }
 
     private static Call rpc(int millis, String code) {

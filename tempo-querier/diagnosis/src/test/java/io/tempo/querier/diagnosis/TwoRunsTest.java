@@ -44,12 +44,11 @@ class TwoRunsTest {
     private static ChangeReport changes(SpanSource source, boolean ofRuns) throws Exception {
         DiagnosisFilter now = DiagnosisFilter.of("", NOW, NOW + 99);
         DiagnosisFilter before = DiagnosisFilter.of("", BEFORE, BEFORE + 99);
-        return source.ask(
-                session ->
-                        (ofRuns
-                                        ? Changes.betweenRuns(session, now, before)
-                                        : Changes.between(session, now, before))
-                                .quickReport());
+        return source.ask(session ->
+                (ofRuns
+                                ? Changes.betweenRuns(session, now, before)
+                                : Changes.between(session, now, before))
+                        .quickReport());
     }
 
     private static List<String> findings(List<Call> before, List<Call> now) throws Exception {

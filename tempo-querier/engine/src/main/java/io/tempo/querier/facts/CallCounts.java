@@ -143,23 +143,22 @@ public final class CallCounts {
     public void add(CallCounts other, ToDoubleFunction<Group> weights) {
         sharedIdTraces.addAll(other.sharedIdTraces);
         coarseBuckets = Math.max(coarseBuckets, other.coarseBuckets);
-        other.groups.forEach(
-                (group, durations) -> {
-                    double weight = weights.applyAsDouble(group);
-                    if (weight <= 0) {
-                        return;
-                    }
-                    Group scaled = new Group(group.service, group.call, weight * group.weight);
-                    Histogram known = groups.get(scaled);
-                    if (known == null) {
-                        boolean isRare =
-                                durations.total() <= foldedCalls
-                                        && group.weight > 0
-                                        && group.call.outcome() != SpanOutcome.FAILED;
-                        known = histogramOf(isRare ? scaled.withOtherTarget() : scaled);
-                    }
-                    durations.forEach(known::add);
-                });
+        other.groups.forEach((group, durations) -> {
+            double weight = weights.applyAsDouble(group);
+            if (weight <= 0) {
+                return;
+            }
+            Group scaled = new Group(group.service, group.call, weight * group.weight);
+            Histogram known = groups.get(scaled);
+            if (known == null) {
+                boolean isRare =
+                        durations.total() <= foldedCalls
+                                && group.weight > 0
+                                && group.call.outcome() != SpanOutcome.FAILED;
+                known = histogramOf(isRare ? scaled.withOtherTarget() : scaled);
+            }
+            durations.forEach(known::add);
+        });
         foldIfFull();
     }
 
@@ -171,13 +170,12 @@ public final class CallCounts {
     public CallCounts times(ToDoubleFunction<Group> factors) {
         CallCounts copy = new CallCounts(maxBytes);
         copy.coarseBuckets = coarseBuckets;
-        groups.forEach(
-                (group, durations) -> {
-                    Histogram scaled = durations.times(factors.applyAsDouble(group));
-                    if (scaled.total() > 0) {
-                        copy.groups.put(group, scaled);
-                    }
-                });
+        groups.forEach((group, durations) -> {
+            Histogram scaled = durations.times(factors.applyAsDouble(group));
+            if (scaled.total() > 0) {
+                copy.groups.put(group, scaled);
+            }
+        });
         return copy;
     }
 
@@ -188,13 +186,11 @@ public final class CallCounts {
      */
     public static CallCounts ofRollup(RollupCalls rollup) throws IOException {
         CallCounts counts = new CallCounts(FactResult.MAX_COUNT_BYTES);
-        rollup.read(
-                one -> {
-                    SpanDimensions.Call call =
-                            new SpanDimensions.Call(
-                                    one.parentService(), one.target(), one.outcome());
-                    return counts.histogramOf(new Group(one.service(), call, one.weight()))::add;
-                });
+        rollup.read(one -> {
+            SpanDimensions.Call call =
+                    new SpanDimensions.Call(one.parentService(), one.target(), one.outcome());
+            return counts.histogramOf(new Group(one.service(), call, one.weight()))::add;
+        });
         return counts;
     }
 
@@ -539,17 +535,16 @@ public final class CallCounts {
     /** Returns the message that sends these counts to another process. */
     public RowsMessages.Calls toMessage() {
         RowsMessages.Calls.Builder message = RowsMessages.Calls.newBuilder();
-        groups.forEach(
-                (group, durations) -> {
-                    var one =
-                            message.addGroupsBuilder()
-                                    .setService(group.service)
-                                    .setParentService(group.call.parentService())
-                                    .setTarget(group.call.target())
-                                    .setOutcome(group.call.outcome().ordinal())
-                                    .setWeight(group.weight);
-                    durations.forEach((bucket, count) -> one.addBuckets(bucket).addCounts(count));
-                });
+        groups.forEach((group, durations) -> {
+            var one =
+                    message.addGroupsBuilder()
+                            .setService(group.service)
+                            .setParentService(group.call.parentService())
+                            .setTarget(group.call.target())
+                            .setOutcome(group.call.outcome().ordinal())
+                            .setWeight(group.weight);
+            durations.forEach((bucket, count) -> one.addBuckets(bucket).addCounts(count));
+        });
         return message.addAllSharedIdTraces(sharedIdTraces).setCoarseBuckets(coarseBuckets).build();
     }
 

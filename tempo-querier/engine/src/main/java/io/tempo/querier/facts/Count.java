@@ -65,12 +65,11 @@ public record Count(double value, double estimated) {
     static List<RowsMessages.Count> toMessages(Map<Outcome, Count> counts) {
         return Arrays.stream(Outcome.values())
                 .map(outcome -> counts.getOrDefault(outcome, NONE))
-                .map(
-                        count ->
-                                RowsMessages.Count.newBuilder()
-                                        .setValue(count.value)
-                                        .setEstimated(count.estimated)
-                                        .build())
+                .map(count ->
+                        RowsMessages.Count.newBuilder()
+                                .setValue(count.value)
+                                .setEstimated(count.estimated)
+                                .build())
                 .toList();
     }
 

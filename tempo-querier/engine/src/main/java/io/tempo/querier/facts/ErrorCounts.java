@@ -273,16 +273,10 @@ public final class ErrorCounts {
     private void shrinkTo(long keptBytes) {
         record Ranked(Key key, ErrorTally tally, double harm, int hash) {}
         List<Ranked> ranked = new ArrayList<>(tallies.size());
-        tallies.forEach(
-                (key, tally) -> {
-                    // Breaking ties by a hash makes all jobs keep the same errors.
-                    ranked.add(
-                            new Ranked(
-                                    key,
-                                    tally,
-                                    harmOf(tally),
-                                    ListMatchingTraces.hashOf(key.error)));
-                });
+        tallies.forEach((key, tally) -> {
+            // Breaking ties by a hash makes all jobs keep the same errors.
+            ranked.add(new Ranked(key, tally, harmOf(tally), ListMatchingTraces.hashOf(key.error)));
+        });
         ranked.sort(
                 Comparator.comparingDouble(Ranked::harm).reversed().thenComparingInt(Ranked::hash));
         Map<Key, ErrorTally> rest = new HashMap<>();
@@ -310,23 +304,16 @@ public final class ErrorCounts {
     private void fold(Map<Key, ErrorTally> rest, UnaryOperator<ErrorKey> coarser, int least) {
         Multimaps.index(List.copyOf(rest.keySet()), key -> new Key(coarser.apply(key.error), false))
                 .asMap()
-                .forEach(
-                        (target, keys) -> {
-                            if (keys.size() >= least || tallies.containsKey(target)) {
-                                folded.add(target.error);
-                                keys.forEach(
-                                        key ->
-                                                add(
-                                                        target,
-                                                        rest.remove(key),
-                                                        Expansion.NONE,
-                                                        false));
-                                ErrorTally sum = tallies.get(target);
-                                tallyBytes -= sum.memoryBytes();
-                                sum.trim();
-                                tallyBytes += sum.memoryBytes();
-                            }
-                        });
+                .forEach((target, keys) -> {
+                    if (keys.size() >= least || tallies.containsKey(target)) {
+                        folded.add(target.error);
+                        keys.forEach(key -> add(target, rest.remove(key), Expansion.NONE, false));
+                        ErrorTally sum = tallies.get(target);
+                        tallyBytes -= sum.memoryBytes();
+                        sum.trim();
+                        tallyBytes += sum.memoryBytes();
+                    }
+                });
     }
 
     private static ErrorKey othersOf(String service) {
@@ -342,12 +329,11 @@ public final class ErrorCounts {
     /** Adds the scaled errors of a sampled block. */
     public void add(ErrorCounts other, Expansion expansion) {
         double weight = expansion.weight();
-        other.tallies.forEach(
-                (key, more) -> {
-                    Key admitted = admit(key, weight * harmOf(more));
-                    add(admitted, more, expansion, admitted.equals(key));
-                    shrinkIfFull();
-                });
+        other.tallies.forEach((key, more) -> {
+            Key admitted = admit(key, weight * harmOf(more));
+            add(admitted, more, expansion, admitted.equals(key));
+            shrinkIfFull();
+        });
         other.totals.forEach(
                 (outcome, count) -> totals.merge(outcome, count.times(weight), Count::plus));
         other.passedOn.forEach((key, count) -> addTo(passedOn, key, weight * count));
@@ -365,17 +351,16 @@ public final class ErrorCounts {
      * has at least 30 traces with that error.
      */
     public void correctBy(ErrorCounts sample) {
-        sample.tallies.forEach(
-                (key, sampled) -> {
-                    ErrorTally own = tallies.get(key);
-                    if (own != null
-                            && own.requests().isEstimate()
-                            && sampled.traces() >= ENOUGH_SAMPLED
-                            && !sample.isFolded(key.error)) {
-                        tallies.put(key, sampled);
-                        tallyBytes += sampled.memoryBytes() - own.memoryBytes();
-                    }
-                });
+        sample.tallies.forEach((key, sampled) -> {
+            ErrorTally own = tallies.get(key);
+            if (own != null
+                    && own.requests().isEstimate()
+                    && sampled.traces() >= ENOUGH_SAMPLED
+                    && !sample.isFolded(key.error)) {
+                tallies.put(key, sampled);
+                tallyBytes += sampled.memoryBytes() - own.memoryBytes();
+            }
+        });
         if (requests(_ -> true).isEstimate() && sample.traces >= ENOUGH_SAMPLED) {
             totals.clear();
             totals.putAll(sample.totals);
@@ -398,24 +383,21 @@ public final class ErrorCounts {
             }
         }
         Map<Outcome, Double> before = sumsByOutcome();
-        tallies.forEach(
-                (key, tally) -> {
-                    CountKey error = CountKey.of(key.error);
-                    CountHistogram sampled = inSample.tallies().get(error);
-                    CountHistogram all = inAll.tallies().get(error);
-                    if (sampled != null
-                            && all != null
-                            && Stream.of(error.error(), error.service(), "")
-                                    .noneMatch(lumped::contains)) {
-                        tally.calibrate((double) all.count() / (double) sampled.count(), all);
-                    }
-                });
+        tallies.forEach((key, tally) -> {
+            CountKey error = CountKey.of(key.error);
+            CountHistogram sampled = inSample.tallies().get(error);
+            CountHistogram all = inAll.tallies().get(error);
+            if (sampled != null
+                    && all != null
+                    && Stream.of(error.error(), error.service(), "").noneMatch(lumped::contains)) {
+                tally.calibrate((double) all.count() / (double) sampled.count(), all);
+            }
+        });
         Map<Outcome, Double> after = sumsByOutcome();
-        totals.replaceAll(
-                (outcome, count) ->
-                        before.get(outcome) == 0
-                                ? count
-                                : count.times(after.get(outcome) / before.get(outcome)));
+        totals.replaceAll((outcome, count) ->
+                before.get(outcome) == 0
+                        ? count
+                        : count.times(after.get(outcome) / before.get(outcome)));
     }
 
     private Map<Outcome, Double> sumsByOutcome() {
@@ -506,20 +488,15 @@ public final class ErrorCounts {
                         .setTraces(traces)
                         .setIsCut(isCut())
                         .setFolded(folded.toBytes());
-        tallies.forEach(
-                (key, tally) ->
-                        message.addTalliesBuilder()
-                                .setKey(toMessage(key.error))
-                                .setLacksCallee(key.lacksCallee)
-                                .setTally(tally.toMessage()));
-        passedOn.forEach(
-                (key, weight) ->
-                        message.addPassedOnBuilder().setKey(toMessage(key)).setWeight(weight));
-        withoutCallees.forEach(
-                (key, weight) ->
-                        message.addWithoutCalleesBuilder()
-                                .setKey(toMessage(key))
-                                .setWeight(weight));
+        tallies.forEach((key, tally) ->
+                message.addTalliesBuilder()
+                        .setKey(toMessage(key.error))
+                        .setLacksCallee(key.lacksCallee)
+                        .setTally(tally.toMessage()));
+        passedOn.forEach((key, weight) ->
+                message.addPassedOnBuilder().setKey(toMessage(key)).setWeight(weight));
+        withoutCallees.forEach((key, weight) ->
+                message.addWithoutCalleesBuilder().setKey(toMessage(key)).setWeight(weight));
         repeated.forEach(key -> message.addWithSeveralMessages(toMessage(key)));
         return message.build();
     }

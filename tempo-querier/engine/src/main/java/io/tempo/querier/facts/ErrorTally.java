@@ -233,11 +233,9 @@ public final class ErrorTally {
         double weight = expansion.weight();
         other.outcomes.forEach(
                 (outcome, count) -> outcomes.merge(outcome, count.times(weight), Count::plus));
-        other.steps.forEach(
-                (sampled, requests, stored) ->
-                        expansion.expand(
-                                sampled,
-                                (step, own) -> steps.add(step, own * requests, own * stored)));
+        other.steps.forEach((sampled, requests, stored) ->
+                expansion.expand(
+                        sampled, (step, own) -> steps.add(step, own * requests, own * stored)));
         other.complete.forEach(
                 (step, requests, stored) -> addComplete(step, weight * requests, weight * stored));
         if (withDetails) {
@@ -257,19 +255,14 @@ public final class ErrorTally {
         values.values().forEach(field -> field.scale(factor));
         double each = factor / (double) inAll.count();
         double[] sums = new double[2];
-        steps.forEach(
-                (_, requests, stored) -> {
-                    sums[0] += each * requests;
-                    sums[1] += each * stored;
-                });
+        steps.forEach((_, requests, stored) -> {
+            sums[0] += each * requests;
+            sums[1] += each * stored;
+        });
         steps = new StepSums();
         inAll.cells()
-                .forEach(
-                        (step, _, count) ->
-                                steps.add(
-                                        (int) step,
-                                        sums[0] * (double) count,
-                                        sums[1] * (double) count));
+                .forEach((step, _, count) ->
+                        steps.add((int) step, sums[0] * (double) count, sums[1] * (double) count));
         firstEndMillis = Math.min(firstEndMillis, 1000 * inAll.firstSecond() + 999);
         lastEndMillis = Math.max(lastEndMillis, 1000 * inAll.lastSecond());
     }
@@ -328,9 +321,8 @@ public final class ErrorTally {
      */
     public double completeBefore(long second) {
         double[] sum = {0};
-        complete.forEach(
-                (step, requests, _) ->
-                        sum[0] += (long) step * RECENT_STEP_SECONDS < second ? requests : 0);
+        complete.forEach((step, requests, _) ->
+                sum[0] += (long) step * RECENT_STEP_SECONDS < second ? requests : 0);
         return sum[0];
     }
 
@@ -393,14 +385,13 @@ public final class ErrorTally {
 
     private static List<RowsMessages.Tally.Step> toMessages(StepSums sums) {
         List<RowsMessages.Tally.Step> messages = new ArrayList<>();
-        sums.forEach(
-                (step, requests, stored) ->
-                        messages.add(
-                                RowsMessages.Tally.Step.newBuilder()
-                                        .setStep(step)
-                                        .setRequests(requests)
-                                        .setStored(stored)
-                                        .build()));
+        sums.forEach((step, requests, stored) ->
+                messages.add(
+                        RowsMessages.Tally.Step.newBuilder()
+                                .setStep(step)
+                                .setRequests(requests)
+                                .setStored(stored)
+                                .build()));
         return messages;
     }
 

@@ -117,14 +117,13 @@ public final class FactQueryCodec {
                 RowsMessages.ListSlowRequestsQuery.newBuilder()
                         .setSelection(message(list.selectedTraces()));
         list.slowBuckets()
-                .forEach(
-                        (series, bucket) -> {
-                            PageOutput key = new PageOutput();
-                            series.write(key);
-                            message.addSlowBucketsBuilder()
-                                    .setSeries(ByteString.copyFrom(key.toByteArray()))
-                                    .setBucket(bucket);
-                        });
+                .forEach((series, bucket) -> {
+                    PageOutput key = new PageOutput();
+                    series.write(key);
+                    message.addSlowBucketsBuilder()
+                            .setSeries(ByteString.copyFrom(key.toByteArray()))
+                            .setBucket(bucket);
+                });
         return message.build();
     }
 
@@ -194,12 +193,11 @@ public final class FactQueryCodec {
 
     static List<RowsMessages.OfStratum> message(Map<Long, Double> byStratum) {
         return byStratum.entrySet().stream()
-                .map(
-                        one ->
-                                RowsMessages.OfStratum.newBuilder()
-                                        .setStratum(one.getKey())
-                                        .setValue(one.getValue())
-                                        .build())
+                .map(one ->
+                        RowsMessages.OfStratum.newBuilder()
+                                .setStratum(one.getKey())
+                                .setValue(one.getValue())
+                                .build())
                 .toList();
     }
 

@@ -25,11 +25,10 @@ public record FindSpansWithoutFacts() implements FactQuery {
     @Override
     public void answer(FactSource source, FactResult.Builder answer) {
         source.unjudged()
-                .ifPresent(
-                        slice ->
-                                answer.list
-                                        .addRow()
-                                        .set(SPANS, slice.spanCount())
-                                        .set(ARRIVAL, slice.firstArrivalMillis()));
+                .ifPresent(slice ->
+                        answer.list
+                                .addRow()
+                                .set(SPANS, slice.spanCount())
+                                .set(ARRIVAL, slice.firstArrivalMillis()));
     }
 }

@@ -59,11 +59,10 @@ public final class Histogram {
      */
     private void widen(int bucket) {
         int[] range = {bucket, bucket};
-        forEach(
-                (known, _) -> {
-                    range[0] = Math.min(range[0], known);
-                    range[1] = Math.max(range[1], known);
-                });
+        forEach((known, _) -> {
+            range[0] = Math.min(range[0], known);
+            range[1] = Math.max(range[1], known);
+        });
         int first = Math.max(0, range[0] - 128);
         long[] wider = new long[range[1] + 128 - first];
         forEach((known, count) -> wider[known - first] += count);
@@ -91,14 +90,13 @@ public final class Histogram {
         }
         Histogram scaled = new Histogram();
         long[] seen = {0};
-        forEach(
-                (bucket, count) -> {
-                    seen[0] += count;
-                    long more = Math.round(factor * (double) seen[0]) - scaled.total;
-                    if (more > 0) {
-                        scaled.add(bucket, more);
-                    }
-                });
+        forEach((bucket, count) -> {
+            seen[0] += count;
+            long more = Math.round(factor * (double) seen[0]) - scaled.total;
+            if (more > 0) {
+                scaled.add(bucket, more);
+            }
+        });
         return scaled;
     }
 

@@ -146,12 +146,10 @@ public final class TraceCounts implements JoinResult {
             counter.add(trace, selectedTraces.weightOfSplit());
             if (!trace.isSure() && trace.isIn(selectedTraces.window())) {
                 trace.errorsOfFragments()
-                        .forEach(
-                                error ->
-                                        TraceCounts.this.add(
-                                                new Unsure(
-                                                        error.span().service(),
-                                                        error.span().operation())));
+                        .forEach(error ->
+                                TraceCounts.this.add(
+                                        new Unsure(
+                                                error.span().service(), error.span().operation())));
             }
             SpanDimensions top = trace.top();
             hasConsumersWithoutRoot |=
@@ -173,11 +171,8 @@ public final class TraceCounts implements JoinResult {
                         .setErrors(errors.toMessage())
                         .setStrata(strata.toMessage())
                         .setHasConsumersWithoutRoot(hasConsumersWithoutRoot);
-        unsure.forEach(
-                one ->
-                        message.addUnsureBuilder()
-                                .setService(one.service)
-                                .setOperation(one.operation));
+        unsure.forEach(one ->
+                message.addUnsureBuilder().setService(one.service).setOperation(one.operation));
         return message.build();
     }
 

@@ -105,9 +105,8 @@ public final class ValueCounts {
     RowsMessages.Values toMessage() {
         RowsMessages.Values.Builder message =
                 RowsMessages.Values.newBuilder().setIsComplete(isComplete);
-        counts.forEach(
-                (value, requests) ->
-                        message.addValuesBuilder().addAllTexts(value).setRequests(requests));
+        counts.forEach((value, requests) ->
+                message.addValuesBuilder().addAllTexts(value).setRequests(requests));
         return message.build();
     }
 
@@ -115,9 +114,8 @@ public final class ValueCounts {
         ValueCounts counts = new ValueCounts();
         counts.isComplete = message.getIsComplete();
         message.getValuesList()
-                .forEach(
-                        value ->
-                                counts.add(List.copyOf(value.getTextsList()), value.getRequests()));
+                .forEach(value ->
+                        counts.add(List.copyOf(value.getTextsList()), value.getRequests()));
         return counts;
     }
 }

@@ -145,9 +145,8 @@ public final class DiagnosisQueries {
             }
         }
         ListMultimap<TenantId, SourceSlice> shares = LinkedListMultimap.create();
-        byKey.forEach(
-                (key, source) ->
-                        shares.put(source.tenant(), source.with(TraceIds.of(ids.get(key)))));
+        byKey.forEach((key, source) ->
+                shares.put(source.tenant(), source.with(TraceIds.of(ids.get(key)))));
 
         return shares.asMap().values().stream()
                 .flatMap(ofTenant -> JoinPlanner.plan(task, ofTenant).stream())

@@ -101,11 +101,10 @@ public final class Planning {
                         blocks,
                         (sum, members) ->
                                 sum.times()
-                                        .forEach(
-                                                (member, own) ->
-                                                        read.putIfAbsent(
-                                                                members.get(member).blockId(),
-                                                                Optional.of(own))));
+                                        .forEach((member, own) ->
+                                                read.putIfAbsent(
+                                                        members.get(member).blockId(),
+                                                        Optional.of(own))));
         countAll(rest, (_, _) -> {});
         // A block that tells no times must not be asked for again.
         blocks.forEach(block -> read.putIfAbsent(metaOf(block).blockId(), Optional.empty()));

@@ -257,12 +257,11 @@ public final class ResultCache {
 
     private void removeDeadBlocks(Set<TenantId> tenants) {
         entries.asMap()
-                .forEach(
-                        (key, entry) -> {
-                            if (tenants.contains(key.tenant) && !isLive(key.tenant, entry)) {
-                                entries.invalidate(key);
-                            }
-                        });
+                .forEach((key, entry) -> {
+                    if (tenants.contains(key.tenant) && !isLive(key.tenant, entry)) {
+                        entries.invalidate(key);
+                    }
+                });
     }
 
     private boolean isLive(TenantId tenant, Entry entry) {

@@ -87,10 +87,9 @@ final class SearchMerger implements Merger {
         List<PlannedJob> timed = jobs.subList(ofAnyTime, jobs.size());
         long ofNewestBlock =
                 timed.stream()
-                        .takeWhile(
-                                job ->
-                                        DeferredMatches.isAllowedIn(job)
-                                                && job.source().equals(timed.getFirst().source()))
+                        .takeWhile(job ->
+                                DeferredMatches.isAllowedIn(job)
+                                        && job.source().equals(timed.getFirst().source()))
                         .count();
         // A word or a pattern is mostly rare, and takes long to scan for.
         boolean seeksText = LiteralSearch.of(task.fragmentFilters()).isPresent();

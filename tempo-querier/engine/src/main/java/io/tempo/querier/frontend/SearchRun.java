@@ -119,11 +119,8 @@ final class SearchRun {
         if (joinsAfterScan()) {
             Optional<IndexPredicate> exact =
                     task.fragmentFilters().stream()
-                            .filter(
-                                    _ ->
-                                            partial.areWanted()
-                                                    && task.usesIndex()
-                                                    && task.since() == 0)
+                            .filter(_ ->
+                                    partial.areWanted() && task.usesIndex() && task.since() == 0)
                             .flatMap(filter -> IndexPredicates.ofExactWord(filter).stream())
                             .findFirst();
             if (exact.isPresent()) {
@@ -199,10 +196,9 @@ final class SearchRun {
         session.selector()
                 .narrow(selection, new IndexQuery.Match(task.window(), value, true, false));
         return JobPlanner.plan(session.sources(), task, 1, 1).stream()
-                .filter(
-                        job ->
-                                job.job().scope() instanceof Scope.StoredBlock block
-                                        && selection.isIndexed(block.meta()))
+                .filter(job ->
+                        job.job().scope() instanceof Scope.StoredBlock block
+                                && selection.isIndexed(block.meta()))
                 .flatMap(job -> selection.cut(job).stream())
                 .limit(MAX_EXACT_JOBS);
     }
@@ -234,11 +230,10 @@ final class SearchRun {
         // A fragment may have reached a live-store after the split traces were found.
         List<TopTraces.Kept> doubtful =
                 fresh.stream()
-                        .filter(
-                                trace ->
-                                        joinsAfterScan()
-                                                || page.after().isPresent()
-                                                || merger.isOfLiveStore(trace.best().traceId()))
+                        .filter(trace ->
+                                joinsAfterScan()
+                                        || page.after().isPresent()
+                                        || merger.isOfLiveStore(trace.best().traceId()))
                         .toList();
         Map<TraceId, List<TraceMatch>> whole = wholeTraces.of(doubtful, !joinsAfterScan());
         for (TopTraces.Kept trace : fresh) {
@@ -283,20 +278,16 @@ final class SearchRun {
         // belongs to a later page: newer traces may be in the blocks that were not scanned.
         List<TopTraces.Kept> found =
                 answer.kept().stream()
-                        .filter(
-                                trace ->
-                                        Long.compareUnsigned(trace.best().startNanos(), floorNanos)
-                                                >= 0)
+                        .filter(trace ->
+                                Long.compareUnsigned(trace.best().startNanos(), floorNanos) >= 0)
                         .toList();
         List<TraceMatch> traces = unshown(found);
         Set<TraceId> ids = traces.stream().map(TraceMatch::traceId).collect(Collectors.toSet());
         List<TracePosition> done =
                 found.stream()
                         .map(SearchRun::positionOf)
-                        .takeWhile(
-                                trace ->
-                                        ids.contains(trace.traceId())
-                                                || page.hasShown(trace.traceId()))
+                        .takeWhile(trace ->
+                                ids.contains(trace.traceId()) || page.hasShown(trace.traceId()))
                         .toList();
         boolean isFull = found.size() == capacity || done.size() < found.size();
         boolean endsAtFloor = !isFull && floorNanos > 0;

@@ -41,13 +41,12 @@ record SessionSplitContext(QuerySession session, List<Sources> searched) impleme
                     (asked, result) ->
                             times.answerOf(result)
                                     .times()
-                                    .map(
-                                            known ->
-                                                    new SourceSlice(
-                                                            asked.job().tenant(),
-                                                            asked.slice().source(),
-                                                            known,
-                                                            TraceIds.NONE))
+                                    .map(known ->
+                                            new SourceSlice(
+                                                    asked.job().tenant(),
+                                                    asked.slice().source(),
+                                                    known,
+                                                    TraceIds.NONE))
                                     .ifPresent(fragmentSources::add));
         }
         return fragmentSources;

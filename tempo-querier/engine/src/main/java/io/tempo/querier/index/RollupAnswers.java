@@ -63,10 +63,9 @@ final class RollupAnswers {
         List<IndexedBlocks> own =
                 selection.useOwnIndexes(
                         files.stream()
-                                .filter(
-                                        f ->
-                                                selection.hasFailed(f)
-                                                        || withoutSections.contains(f.source()))
+                                .filter(f ->
+                                        selection.hasFailed(f)
+                                                || withoutSections.contains(f.source()))
                                 .toList());
         if (!own.isEmpty()) {
             add(query, selection, own, all);

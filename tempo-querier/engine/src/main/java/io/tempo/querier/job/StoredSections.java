@@ -83,10 +83,8 @@ public final class StoredSections {
         StoredSections sections =
                 ((Scope.Partitions) job.scope()).stored().onDemand().orElseThrow();
         return sections.namesAfter(asked, attempts, result)
-                .map(
-                        names ->
-                                job.withPartitions(
-                                        _ -> new Scope.Partitions(asked.numbers(), names)));
+                .map(names ->
+                        job.withPartitions(_ -> new Scope.Partitions(asked.numbers(), names)));
     }
 
     private Optional<StoredBlocks> namesAfter(
@@ -107,10 +105,8 @@ public final class StoredSections {
     private static Scope.Partitions withAllNames(Scope.Partitions scope, JobResult result) {
         return scope.stored()
                 .onDemand()
-                .filter(
-                        sections ->
-                                result.sections().orElse(List.of()).stream()
-                                        .anyMatch(sections.stored))
+                .filter(sections ->
+                        result.sections().orElse(List.of()).stream().anyMatch(sections.stored))
                 .map(sections -> new Scope.Partitions(scope.numbers(), sections.all.get()))
                 .orElse(scope);
     }
@@ -121,11 +117,10 @@ public final class StoredSections {
     private static Scope.Partitions withHeld(Scope.Partitions scope, StoredBlocks unknown) {
         return scope.stored()
                 .onDemand()
-                .map(
-                        sections ->
-                                new Scope.Partitions(
-                                        scope.numbers(),
-                                        sections.held.getOrDefault(scope.numbers(), unknown)))
+                .map(sections ->
+                        new Scope.Partitions(
+                                scope.numbers(),
+                                sections.held.getOrDefault(scope.numbers(), unknown)))
                 .orElse(scope);
     }
 }

@@ -40,15 +40,14 @@ public final class BlockSample implements Coverage {
         this.represented = represented;
         this.neighbours = neighbours;
         neighbours.forEach(block -> weights.put(block.id(), 0.0));
-        represented.forEach(
-                (source, blocks) -> {
-                    if (blocks.size() > 1) {
-                        weights.put(
-                                source,
-                                blocks.stream().mapToDouble(this::tracesOf).sum()
-                                        / tracesOf(blocks.getFirst()));
-                    }
-                });
+        represented.forEach((source, blocks) -> {
+            if (blocks.size() > 1) {
+                weights.put(
+                        source,
+                        blocks.stream().mapToDouble(this::tracesOf).sum()
+                                / tracesOf(blocks.getFirst()));
+            }
+        });
     }
 
     BlockSampler sampler() {

@@ -205,11 +205,8 @@ final class BlockSampler {
                                 ? block
                                 : Collections.min(
                                         drawn,
-                                        Comparator.comparingLong(
-                                                one ->
-                                                        Math.abs(
-                                                                positionOf(one)
-                                                                        - positionOf(block)))));
+                                        Comparator.comparingLong(one ->
+                                                Math.abs(positionOf(one) - positionOf(block)))));
         return true;
     }
 
@@ -220,10 +217,8 @@ final class BlockSampler {
                 block = highest(left)) {
             long second = positionOf(block);
             if (drawn.stream()
-                    .noneMatch(
-                            one ->
-                                    counts[one] > 0
-                                            && times.bulkOf(blocks.get(one)).contains(second))) {
+                    .noneMatch(one ->
+                            counts[one] > 0 && times.bulkOf(blocks.get(one)).contains(second))) {
                 drawn.add(block);
             }
             left[block] = 0;
@@ -295,13 +290,12 @@ final class BlockSampler {
             own.getLast().add(block);
         }
         List<Burst> bursts = new ArrayList<>();
-        runs.forEach(
-                (error, own) -> {
-                    own.sort(Comparator.comparingDouble(run -> -scoreOf(run)));
-                    for (int rank = 0; rank < own.size(); rank++) {
-                        bursts.add(new Burst(error, own.get(rank), scoreOf(own.get(rank)), rank));
-                    }
-                });
+        runs.forEach((error, own) -> {
+            own.sort(Comparator.comparingDouble(run -> -scoreOf(run)));
+            for (int rank = 0; rank < own.size(); rank++) {
+                bursts.add(new Burst(error, own.get(rank), scoreOf(own.get(rank)), rank));
+            }
+        });
         bursts.sort(Comparator.comparingInt(Burst::rank).thenComparingDouble(one -> -one.score));
         return bursts;
     }

@@ -109,10 +109,8 @@ public record FactPlan(
     public int unsureTraces(ReadBudget budget) {
         double size =
                 sources.stream()
-                        .mapToDouble(
-                                one ->
-                                        SourceSizes.shareIn(one, window, 0)
-                                                * SourceSizes.sizeOf(one))
+                        .mapToDouble(one ->
+                                SourceSizes.shareIn(one, window, 0) * SourceSizes.sizeOf(one))
                         .sum();
         boolean isCheap = !samplesBlocks() && size <= ReadBudget.SMALL_TRACES;
         return budget.unsureTraces() / (isCheap ? 1 : ReadBudget.LARGE_RANGE_DIVISOR);

@@ -96,10 +96,9 @@ final class ScanLimits {
                         .findFirst()
                         .orElse(0);
         List<PlannedJob> chosen = new ArrayList<>(scans);
-        chosen.removeIf(
-                scan ->
-                        scan.job().scope().isStored()
-                                && (isOnEarlierPage.test(scan) || scan.endNanos() < floor));
+        chosen.removeIf(scan ->
+                scan.job().scope().isStored()
+                        && (isOnEarlierPage.test(scan) || scan.endNanos() < floor));
         return new Choice(chosen, floor == 0 ? Coverage.Complete.ALL : new Coverage.Newest(floor));
     }
 

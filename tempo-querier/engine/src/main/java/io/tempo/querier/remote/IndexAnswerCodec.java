@@ -64,12 +64,11 @@ final class IndexAnswerCodec {
                     .setEndNanos(choice.endNanos)
                     .setHasLostTags(choice.hasLostTags)
                     .putAllLongestNanos(choice.longestNanos);
-            choice.stripes.forEach(
-                    (rowGroup, stripes) ->
-                            message.addStripesBuilder()
-                                    .setRowGroup(rowGroup)
-                                    .setFrom(stripes.from())
-                                    .setTo(stripes.to()));
+            choice.stripes.forEach((rowGroup, stripes) ->
+                    message.addStripesBuilder()
+                            .setRowGroup(rowGroup)
+                            .setFrom(stripes.from())
+                            .setTo(stripes.to()));
         }
         return message.build();
     }
@@ -122,11 +121,9 @@ final class IndexAnswerCodec {
             choice.longestNanos = message.getLongestNanosMap();
             Map<Integer, Stripes> stripes = new HashMap<>();
             message.getStripesList()
-                    .forEach(
-                            one ->
-                                    stripes.put(
-                                            one.getRowGroup(),
-                                            new Stripes(one.getFrom(), one.getTo())));
+                    .forEach(one ->
+                            stripes.put(
+                                    one.getRowGroup(), new Stripes(one.getFrom(), one.getTo())));
             choice.stripes = Map.copyOf(stripes);
         }
         return choice;
@@ -137,10 +134,8 @@ final class IndexAnswerCodec {
                 SumsAnswer.newBuilder()
                         .setBlocks(ByteString.copyFrom(answer.blocks().toByteArray()));
         answer.terms()
-                .forEach(
-                        term ->
-                                message.addTerms(
-                                        ByteString.copyFrom(answer.section().encode(term))));
+                .forEach(term ->
+                        message.addTerms(ByteString.copyFrom(answer.section().encode(term))));
         return message.build();
     }
 

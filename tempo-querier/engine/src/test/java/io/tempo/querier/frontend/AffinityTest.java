@@ -68,11 +68,10 @@ final class AffinityTest {
                 new QueryRun(
                         plan, queue, FrontendKit.query(), FrontendKit.memory(3 << 20).open("t"));
         FutureTask<Void> query =
-                new FutureTask<>(
-                        () -> {
-                            run.await(queue.admit("t"), (_, _) -> {}, () -> {});
-                            return null;
-                        });
+                new FutureTask<>(() -> {
+                    run.await(queue.admit("t"), (_, _) -> {}, () -> {});
+                    return null;
+                });
         Thread.ofVirtual().start(query);
         Random random = new Random(seed);
         Map<Job, String> placed = new HashMap<>();

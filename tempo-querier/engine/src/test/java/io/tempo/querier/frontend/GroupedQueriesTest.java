@@ -228,12 +228,9 @@ final class GroupedQueriesTest {
         IndexCatalog catalog = kit.indexes.survey(IndexKit.TENANT);
         long stored =
                 kit.live.stream()
-                        .mapToLong(
-                                block ->
-                                        block.size()
-                                                + catalog.blockIndex(block.blockId())
-                                                        .orElseThrow()
-                                                        .size())
+                        .mapToLong(block ->
+                                block.size()
+                                        + catalog.blockIndex(block.blockId()).orElseThrow().size())
                         .sum();
         long least = history(GROUP, 0).indexes.survey(IndexKit.TENANT).dayFiles().getFirst().size();
         long most =

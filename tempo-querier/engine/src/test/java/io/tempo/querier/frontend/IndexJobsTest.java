@@ -76,12 +76,11 @@ final class IndexJobsTest {
                     public boolean give(JobQueue.Assignment job) {
                         Thread.ofPlatform()
                                 .daemon()
-                                .start(
-                                        () -> {
-                                            if (!intercepts.test(job)) {
-                                                job.succeed(runner.run(job.job(), job.control()));
-                                            }
-                                        });
+                                .start(() -> {
+                                    if (!intercepts.test(job)) {
+                                        job.succeed(runner.run(job.job(), job.control()));
+                                    }
+                                });
                         return true;
                     }
 
@@ -113,15 +112,13 @@ final class IndexJobsTest {
     void aLostJobRunsOnAnotherQuerierAndCountsOnce() throws Exception {
         AtomicBoolean hasLost = new AtomicBoolean();
         for (int i = 0; i < 2; i++) {
-            connect(
-                    job -> {
-                        boolean loses =
-                                job.job().task() instanceof IndexTask && !hasLost.getAndSet(true);
-                        if (loses) {
-                            job.lost("its connection broke");
-                        }
-                        return loses;
-                    });
+            connect(job -> {
+                boolean loses = job.job().task() instanceof IndexTask && !hasLost.getAndSet(true);
+                if (loses) {
+                    job.lost("its connection broke");
+                }
+                return loses;
+            });
         }
         List<Object> charts = charts(server, true);
         assertThat(hasLost).isTrue();
@@ -133,14 +130,13 @@ final class IndexJobsTest {
     @Test
     void theFrontendRunsAJobWhoseResultDoesNotFitInAMessage() throws Exception {
         connect(_ -> false);
-        connect(
-                job -> {
-                    boolean isIndexJob = job.job().task() instanceof IndexTask;
-                    if (isIndexJob) {
-                        job.fail(new AnswerTooLargeException("more than fit in a message"));
-                    }
-                    return isIndexJob;
-                });
+        connect(job -> {
+            boolean isIndexJob = job.job().task() instanceof IndexTask;
+            if (isIndexJob) {
+                job.fail(new AnswerTooLargeException("more than fit in a message"));
+            }
+            return isIndexJob;
+        });
         assertResultsOfScans(kit, lookups(server, true), charts(server, true));
     }
 }

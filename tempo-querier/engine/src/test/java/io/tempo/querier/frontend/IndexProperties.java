@@ -440,12 +440,9 @@ final class IndexProperties {
                             frontend.metrics(FrontendKit.query(), task, 0, unwanted());
                     return new Outcome(
                             answer.series().stream()
-                                    .map(
-                                            series ->
-                                                    series.toTimeSeries(
-                                                            answer.axis(),
-                                                            0,
-                                                            answer.axis().intervals()))
+                                    .map(series ->
+                                            series.toTimeSeries(
+                                                    answer.axis(), 0, answer.axis().intervals()))
                                     // Flat tables may choose other exemplars.
                                     .map(series -> series.toBuilder().clearExemplars().build())
                                     .toList(),

@@ -559,13 +559,12 @@ final class IndexedQueriesTest {
         AtomicBoolean gone = new AtomicBoolean();
         CompletableFuture<Void> released = new CompletableFuture<>();
         try (IndexKit.Server server = FORTNIGHT.server()) {
-            server.reads.beforeEach(
-                    key -> {
-                        if (key.endsWith(".idx")) {
-                            gone.set(true);
-                            released.join();
-                        }
-                    });
+            server.reads.beforeEach(key -> {
+                if (key.endsWith(".idx")) {
+                    gone.set(true);
+                    released.join();
+                }
+            });
             QueryContext query = FrontendKit.query(gone, Duration.ZERO);
             assertThatThrownBy(() -> search(server, query, "{}", START, END))
                     .isInstanceOf(CancellationException.class);

@@ -66,17 +66,16 @@ final class SearchPagesTest {
     void alsoWhileBlocksAreMerged(String order, int traces, int limit) throws Exception {
         Random random = new Random(Seeds.ofRun() + limit);
         store(traces, random);
-        allOf(
-                page -> {
-                    try (IndexKit.Server server = kit.server()) {
-                        SearchAnswer answer = ask(server, order, limit, page);
-                        if (kit.live.size() > 1 && random.nextBoolean()) {
-                            Collections.shuffle(kit.live, random);
-                            kit.merge(List.copyOf(kit.live.subList(0, 2)), null);
-                        }
-                        return answer;
-                    }
-                });
+        allOf(page -> {
+            try (IndexKit.Server server = kit.server()) {
+                SearchAnswer answer = ask(server, order, limit, page);
+                if (kit.live.size() > 1 && random.nextBoolean()) {
+                    Collections.shuffle(kit.live, random);
+                    kit.merge(List.copyOf(kit.live.subList(0, 2)), null);
+                }
+                return answer;
+            }
+        });
     }
 
     private interface Pages {

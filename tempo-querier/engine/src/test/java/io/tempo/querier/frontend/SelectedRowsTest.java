@@ -192,14 +192,13 @@ final class SelectedRowsTest {
         CountDownLatch firstReads = new CountDownLatch(1);
         CountDownLatch secondWaits = new CountDownLatch(1);
         Job first =
-                new Job(
-                        () -> {
-                            firstReads.countDown();
-                            Uninterruptibles.awaitUninterruptibly(secondWaits);
-                            if (isCancelled) {
-                                throw new CancellationException();
-                            }
-                        });
+                new Job(() -> {
+                    firstReads.countDown();
+                    Uninterruptibles.awaitUninterruptibly(secondWaits);
+                    if (isCancelled) {
+                        throw new CancellationException();
+                    }
+                });
         try (ExecutorService threads = Executors.newSingleThreadExecutor()) {
             Future<Long> ofFirst = threads.submit(() -> scan(block, CUSTOMER, first));
             firstReads.await();

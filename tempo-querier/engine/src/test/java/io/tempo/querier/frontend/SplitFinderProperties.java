@@ -66,27 +66,19 @@ final class SplitFinderProperties {
             List<FragmentSource> targets = places.subList(0, random.nextInt(1, places.size() + 1));
             List<TraceIds> expected =
                     places.stream()
-                            .map(
-                                    place ->
-                                            ids.get(place)
-                                                    .filter(
-                                                            id ->
-                                                                    places.stream()
-                                                                            .anyMatch(
-                                                                                    other ->
-                                                                                            !other
-                                                                                                            .equals(
-                                                                                                                    place)
-                                                                                                    && ids.get(
-                                                                                                                    other)
-                                                                                                            .contains(
-                                                                                                                    id)
-                                                                                                    && (targets
-                                                                                                                    .contains(
-                                                                                                                            place)
-                                                                                                            || targets
-                                                                                                                    .contains(
-                                                                                                                            other)))))
+                            .map(place ->
+                                    ids.get(place)
+                                            .filter(id ->
+                                                    places.stream()
+                                                            .anyMatch(other ->
+                                                                    !other.equals(place)
+                                                                            && ids.get(other)
+                                                                                    .contains(id)
+                                                                            && (targets.contains(
+                                                                                            place)
+                                                                                    || targets
+                                                                                            .contains(
+                                                                                                    other)))))
                             .toList();
             assertThat(find(places, targets.size())).isEqualTo(expected);
 

@@ -178,12 +178,11 @@ final class WholeTraceProperties {
         }
         kit.indexAll();
         List<Scope> scanned = new CopyOnWriteArrayList<>();
-        kit.onJob(
-                job -> {
-                    if (job instanceof Job.Scan && job.task() instanceof SeriesTask) {
-                        scanned.add(job.scope());
-                    }
-                });
+        kit.onJob(job -> {
+            if (job instanceof Job.Scan && job.task() instanceof SeriesTask) {
+                scanned.add(job.scope());
+            }
+        });
         TimeAxis hour = TimeAxis.instant(START + 30 * MINUTE, START + 90 * MINUTE);
         SeriesTask task =
                 new SeriesTask(
@@ -376,17 +375,13 @@ final class WholeTraceProperties {
                 trace.rootName(),
                 trace.services(),
                 trace.spanSets().stream()
-                        .map(
-                                set ->
-                                        set.spans().stream()
-                                                .map(
-                                                        span ->
-                                                                span.toString()
-                                                                        .replaceAll(
-                                                                                "nestedSetParent[^}]*|\\s",
-                                                                                ""))
-                                                .sorted()
-                                                .toList())
+                        .map(set ->
+                                set.spans().stream()
+                                        .map(span ->
+                                                span.toString()
+                                                        .replaceAll("nestedSetParent[^}]*|\\s", ""))
+                                        .sorted()
+                                        .toList())
                         .collect(Collectors.toSet()));
     }
 

@@ -131,11 +131,8 @@ final class ReadPlannerTest {
     private FactPlan facts(
             List<SourceSlice> all, ReadWindow time, boolean hasFilter, boolean relatesSpans) {
         Optional<IndexPredicate> filter = Optional.of(IndexPredicate.ALWAYS).filter(_ -> hasFilter);
-        return plan(
-                planner ->
-                        planner.facts(
-                                all,
-                                new FactRequest(time, filter, relatesSpans, ReadBudget.SAMPLE)));
+        return plan(planner ->
+                planner.facts(all, new FactRequest(time, filter, relatesSpans, ReadBudget.SAMPLE)));
     }
 
     @Test
@@ -295,9 +292,8 @@ final class ReadPlannerTest {
                                 planner -> planner.lookBack(blocks(20, 1_000), start, 4_800, 600)))
                 .isEqualTo(4_800);
         assertThat(
-                        this.<Long>plan(
-                                planner ->
-                                        planner.lookBack(blocks(20, 400_000), start, 4_800, 600)))
+                        this.<Long>plan(planner ->
+                                planner.lookBack(blocks(20, 400_000), start, 4_800, 600)))
                 .isEqualTo(1_200);
     }
 
@@ -317,14 +313,12 @@ final class ReadPlannerTest {
 
     private static List<PlannedJob> scans(Task.OfTables<?> task) {
         return blocks(1_000, 1_000_000).reversed().stream()
-                .map(
-                        block ->
-                                PlannedJob.of(
-                                        new Job.Scan(
-                                                TENANT,
-                                                task,
-                                                new Scope.StoredBlock(
-                                                        block.stored().orElseThrow(), 0, 1))))
+                .map(block ->
+                        PlannedJob.of(
+                                new Job.Scan(
+                                        TENANT,
+                                        task,
+                                        new Scope.StoredBlock(block.stored().orElseThrow(), 0, 1))))
                 .toList();
     }
 

@@ -123,22 +123,19 @@ final class FactWireTest {
     private static Message withUnknownFields(Message message) {
         Message.Builder changed = message.toBuilder();
         message.getAllFields()
-                .forEach(
-                        (field, value) -> {
-                            if (value instanceof Message inner
-                                    && !inner.getDescriptorForType()
-                                            .getName()
-                                            .equals("TraceCause")) {
-                                changed.setField(field, withUnknownFields(inner));
-                            } else if (value instanceof List<?> list
-                                    && list.getFirst() instanceof Message) {
-                                changed.setField(
-                                        field,
-                                        list.stream()
-                                                .map(one -> withUnknownFields((Message) one))
-                                                .toList());
-                            }
-                        });
+                .forEach((field, value) -> {
+                    if (value instanceof Message inner
+                            && !inner.getDescriptorForType().getName().equals("TraceCause")) {
+                        changed.setField(field, withUnknownFields(inner));
+                    } else if (value instanceof List<?> list
+                            && list.getFirst() instanceof Message) {
+                        changed.setField(
+                                field,
+                                list.stream()
+                                        .map(one -> withUnknownFields((Message) one))
+                                        .toList());
+                    }
+                });
         UnknownFieldSet.Field extra = UnknownFieldSet.Field.newBuilder().addVarint(7).build();
         return changed.setUnknownFields(UnknownFieldSet.newBuilder().addField(999, extra).build())
                 .build();

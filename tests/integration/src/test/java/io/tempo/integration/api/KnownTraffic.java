@@ -293,13 +293,11 @@ final class KnownTraffic {
         Map<String, Long> figures = new TreeMap<>();
         for (Request request : requests) {
             request.origins()
-                    .forEach(
-                            origin ->
-                                    count(
-                                            figures,
-                                            String.join(
-                                                    " ", origin.service, origin.name, origin.error),
-                                            request.hasFailed()));
+                    .forEach(origin ->
+                            count(
+                                    figures,
+                                    String.join(" ", origin.service, origin.name, origin.error),
+                                    request.hasFailed()));
         }
         return figures;
     }

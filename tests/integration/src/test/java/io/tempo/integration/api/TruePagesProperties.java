@@ -107,10 +107,9 @@ class TruePagesProperties {
                     try (LocalObjectStore objects =
                             new LocalObjectStore(folder.resolve("blocks"))) {
                         return objects.list("single-tenant/").stream()
-                                .filter(
-                                        object ->
-                                                object.key().endsWith("/spans.idx")
-                                                        || object.key().endsWith("/meta.json"))
+                                .filter(object ->
+                                        object.key().endsWith("/spans.idx")
+                                                || object.key().endsWith("/meta.json"))
                                 .count();
                     }
                 },

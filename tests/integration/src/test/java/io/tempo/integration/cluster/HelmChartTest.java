@@ -209,11 +209,10 @@ class HelmChartTest {
         assertThatThrownBy(() -> render("mode: peers")).hasMessageContaining("needs a bucket");
         assertThatThrownBy(() -> render("mode: all"))
                 .hasMessageContaining("expected single, peers");
-        assertThatThrownBy(
-                        () ->
-                                render(
-                                        "{mode: components, config: {storage: {trace: {backend:"
-                                                + " s3}}}}"))
+        assertThatThrownBy(() ->
+                        render(
+                                "{mode: components, config: {storage: {trace: {backend:"
+                                        + " s3}}}}"))
                 .hasMessageContaining("needs config.ingest.kafka.address");
     }
 
@@ -531,12 +530,11 @@ class HelmChartTest {
     private List<Pod> behind(String service) {
         JsonNode selector = objects.get("Service/" + service).at("/spec/selector");
         return pods.stream()
-                .filter(
-                        pod ->
-                                pod.template
-                                        .at("/metadata/labels")
-                                        .properties()
-                                        .containsAll(selector.properties()))
+                .filter(pod ->
+                        pod.template
+                                .at("/metadata/labels")
+                                .properties()
+                                .containsAll(selector.properties()))
                 .toList();
     }
 

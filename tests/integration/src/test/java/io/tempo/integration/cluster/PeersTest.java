@@ -208,10 +208,9 @@ class PeersTest {
                         pages.append(client.get("/generator/metrics").body());
                     }
                     assertThat(edge.matcher(pages).results().map(m -> Integer.valueOf(m.group(1))))
-                            .satisfies(
-                                    counts ->
-                                            assertThat(counts.stream().mapToInt(n -> n).sum())
-                                                    .isEqualTo(TRACES));
+                            .satisfies(counts ->
+                                    assertThat(counts.stream().mapToInt(n -> n).sum())
+                                            .isEqualTo(TRACES));
                     assertThat(edge.matcher(pages).results().map(m -> m.group().split("} ", -1)[0]))
                             .doesNotHaveDuplicates();
                 });

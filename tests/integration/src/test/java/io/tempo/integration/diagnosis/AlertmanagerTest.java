@@ -205,13 +205,10 @@ class AlertmanagerTest {
         assertThatThrownBy(() -> TestTempo.start(folder, "alertmanager: {url: 'localhost:9093'}"))
                 .hasMessageContaining(
                         "alertmanager.url: expected a URL such as http://alertmanager:9093");
-        assertThatThrownBy(
-                        () ->
-                                TestTempo.start(
-                                        folder,
-                                        "alertmanager: {url: 'http://"
-                                                + address()
-                                                + "/api/v2/alerts'}"))
+        assertThatThrownBy(() ->
+                        TestTempo.start(
+                                folder,
+                                "alertmanager: {url: 'http://" + address() + "/api/v2/alerts'}"))
                 .hasMessageContaining(
                         "alertmanager.url: expected the base URL without /api/v2/alerts");
         assertThatThrownBy(() -> TestTempo.start(folder, "ui: {external_url: example.com}"))

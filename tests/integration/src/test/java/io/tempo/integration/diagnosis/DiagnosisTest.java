@@ -343,13 +343,12 @@ class DiagnosisTest {
                             "8." + release,
                             "deployment.environment.name",
                             isProduction ? "production" : "staging")
-                    .forEach(
-                            (key, value) ->
-                                    resource.getResourceBuilder()
-                                            .addAttributesBuilder()
-                                            .setKey(key)
-                                            .getValueBuilder()
-                                            .setStringValue(value));
+                    .forEach((key, value) ->
+                            resource.getResourceBuilder()
+                                    .addAttributesBuilder()
+                                    .setKey(key)
+                                    .getValueBuilder()
+                                    .setStringValue(value));
             resource.addScopeSpansBuilder()
                     .addSpansBuilder()
                     .setTraceId(spanId(i).concat(spanId(i)))

@@ -73,11 +73,8 @@ class PlantedOutagesTest {
     void everyOutageIsOnEveryPage(@TempDir Path data) throws Exception {
         List<Service> services =
                 IntStream.range(0, SERVICES)
-                        .mapToObj(
-                                i ->
-                                        new Service(
-                                                "service" + i,
-                                                Ids.values()[i % Ids.values().length]))
+                        .mapToObj(i ->
+                                new Service("service" + i, Ids.values()[i % Ids.values().length]))
                         .collect(Collectors.toCollection(ArrayList::new));
         Collections.shuffle(services, random);
         try (TestTempo tempo =
@@ -145,11 +142,8 @@ class PlantedOutagesTest {
                 .isEqualTo(failures);
         assertThat(client.json("/api/changes" + range).path("findings"))
                 .as("changes, seed %d", seed)
-                .map(
-                        finding ->
-                                finding.path("service").asText()
-                                        + " "
-                                        + finding.path("kind").asText())
+                .map(finding ->
+                        finding.path("service").asText() + " " + finding.path("kind").asText())
                 .containsExactlyInAnyOrderElementsOf(
                         failures.keySet().stream()
                                 .filter(name -> !name.equals(ALWAYS_FAILING))

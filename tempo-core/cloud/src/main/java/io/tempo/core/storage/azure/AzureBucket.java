@@ -121,14 +121,13 @@ final class AzureBucket implements Bucket {
                 new ListBlobsOptions()
                         .setPrefix(listing.prefix().isEmpty() ? null : listing.prefix())
                         .setMaxResultsPerPage(listing.limit());
-        return send(
-                () -> {
-                    PagedIterable<BlobItem> blobs =
-                            listing.folders()
-                                    ? container.listBlobsByHierarchy("/", options, null)
-                                    : container.listBlobs(options, null);
-                    return page(blobs.iterableByPage(listing.token()).iterator().next());
-                });
+        return send(() -> {
+            PagedIterable<BlobItem> blobs =
+                    listing.folders()
+                            ? container.listBlobsByHierarchy("/", options, null)
+                            : container.listBlobs(options, null);
+            return page(blobs.iterableByPage(listing.token()).iterator().next());
+        });
     }
 
     private static Page page(PagedResponse<BlobItem> page) {
@@ -221,11 +220,10 @@ final class AzureBucket implements Bucket {
             String name = String.format(Locale.ROOT, "%s-%05d", mark, number);
             String id = Base64.getEncoder().encodeToString(name.getBytes(US_ASCII));
             BinaryData body = body(content);
-            send(
-                    () -> {
-                        blob.stageBlock(id, body);
-                        return staged.put(number, id);
-                    });
+            send(() -> {
+                blob.stageBlock(id, body);
+                return staged.put(number, id);
+            });
         }
 
         @Override

@@ -120,18 +120,16 @@ final class GcsBucket implements Bucket {
     @Override
     public Page list(Listing listing) throws BucketException {
         Objects page =
-                send(
-                        () ->
-                                client.objects()
-                                        .list(bucket)
-                                        .setPrefix(listing.prefix())
-                                        .setDelimiter(listing.folders() ? "/" : null)
-                                        .setStartOffset(listing.after())
-                                        .setPageToken(listing.token())
-                                        .setMaxResults((long) listing.limit())
-                                        .setFields(
-                                                "kind,nextPageToken,prefixes,items(name,size,updated)")
-                                        .execute());
+                send(() ->
+                        client.objects()
+                                .list(bucket)
+                                .setPrefix(listing.prefix())
+                                .setDelimiter(listing.folders() ? "/" : null)
+                                .setStartOffset(listing.after())
+                                .setPageToken(listing.token())
+                                .setMaxResults((long) listing.limit())
+                                .setFields("kind,nextPageToken,prefixes,items(name,size,updated)")
+                                .execute());
         if (page == null || !"storage#objects".equals(page.getKind())) {
             throw new BucketException(Kind.TRANSIENT, "the response is not a listing", null);
         }

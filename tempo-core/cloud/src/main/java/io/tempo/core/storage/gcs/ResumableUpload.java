@@ -66,14 +66,13 @@ final class ResumableUpload implements Bucket.Upload {
         long end = offset + content.length();
         String range = "bytes " + offset + '-' + (end - 1) + '/' + (last ? end : "*");
         HttpResponse response =
-                send(
-                        () -> {
-                            HttpRequest request =
-                                    client.getRequestFactory()
-                                            .buildPutRequest(session, new PayloadContent(content));
-                            request.getHeaders().setContentRange(range);
-                            return execute(request);
-                        });
+                send(() -> {
+                    HttpRequest request =
+                            client.getRequestFactory()
+                                    .buildPutRequest(session, new PayloadContent(content));
+                    request.getHeaders().setContentRange(range);
+                    return execute(request);
+                });
         String stored = response.getHeaders().getRange();
         boolean whole =
                 last

@@ -65,11 +65,10 @@ class AzureObjectStoreTest extends BucketStoreContract {
         String empty =
                 "<EnumerationResults ContainerName=\"c\"><Blobs/><NextMarker>t/a</NextMarker>"
                         + "</EnumerationResults>";
-        faults.refuse(
-                r ->
-                        r.path().contains("marker=")
-                                ? Optional.empty()
-                                : Optional.of(new Refusal("200 OK", "", empty)));
+        faults.refuse(r ->
+                r.path().contains("marker=")
+                        ? Optional.empty()
+                        : Optional.of(new Refusal("200 OK", "", empty)));
         assertThat(store.list("t/")).extracting(ObjectInfo::key).containsExactly("t/b/x");
         assertThat(store.listFolders("t/")).containsExactly("b");
     }

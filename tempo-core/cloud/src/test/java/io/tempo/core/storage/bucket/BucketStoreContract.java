@@ -145,15 +145,14 @@ public abstract class BucketStoreContract extends ObjectStoreContract {
     @Test
     void goesThroughAProxyWithALogin() throws IOException {
         faults = new S3Faults(port());
-        faults.refuse(
-                r ->
-                        r.header("Proxy-Authorization").equals(Optional.of("Basic bWU6cHc="))
-                                ? Optional.empty()
-                                : Optional.of(
-                                        new S3Faults.Refusal(
-                                                "407 Proxy Authentication Required",
-                                                "Proxy-Authenticate: Basic realm=\"proxy\"",
-                                                "")));
+        faults.refuse(r ->
+                r.header("Proxy-Authorization").equals(Optional.of("Basic bWU6cHc="))
+                        ? Optional.empty()
+                        : Optional.of(
+                                new S3Faults.Refusal(
+                                        "407 Proxy Authentication Required",
+                                        "Proxy-Authenticate: Basic realm=\"proxy\"",
+                                        "")));
         String url = "http://me:pw@127.0.0.1:" + faults.port();
         proxies = new HttpProxies(ForwardProxy.parse("proxy", url, ""), Optional.empty());
         try (ObjectStore behind = open(port(), PATIENCE, "")) {
@@ -324,11 +323,10 @@ public abstract class BucketStoreContract extends ObjectStoreContract {
     void anInterruptedRequestEndsAtOnce(boolean writes) throws Exception {
         useProxy(PATIENCE, "");
         CountDownLatch asked = new CountDownLatch(1);
-        faults.when(
-                _ -> {
-                    asked.countDown();
-                    return Fate.ANSWER_IS_HELD;
-                });
+        faults.when(_ -> {
+            asked.countDown();
+            return Fate.ANSWER_IS_HELD;
+        });
         CompletableFuture<Boolean> interrupted = new CompletableFuture<>();
         Runnable request =
                 () -> {

@@ -115,11 +115,10 @@ final class SilentBucketTest {
     @Test
     void aSlowObjectIsAwaitedWhileTheBucketRespondsToProbes() throws IOException {
         CountDownLatch probed = new CountDownLatch(1);
-        Thread.startVirtualThread(
-                () -> {
-                    Eventually.until("more stalls than a silence", () -> reconnects.get() > 4);
-                    probed.countDown();
-                });
+        Thread.startVirtualThread(() -> {
+            Eventually.until("more stalls than a silence", () -> reconnects.get() > 4);
+            probed.countDown();
+        });
 
         assertThat(client.<String>read("read", "x", (_, _) -> waitFor(probed))).isEqualTo("late");
     }

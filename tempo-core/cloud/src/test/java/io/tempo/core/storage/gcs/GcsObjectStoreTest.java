@@ -95,10 +95,9 @@ class GcsObjectStoreTest extends BucketStoreContract {
 
         useProxy(PATIENCE, "");
         AtomicBoolean first = new AtomicBoolean(true);
-        faults.refuse(
-                _ ->
-                        Optional.of(new Refusal("429 Too Many Requests", "", ""))
-                                .filter(_ -> first.getAndSet(false)));
+        faults.refuse(_ ->
+                Optional.of(new Refusal("429 Too Many Requests", "", ""))
+                        .filter(_ -> first.getAndSet(false)));
         store.put("x", new byte[1]);
         assertThat(store.get("x")).hasSize(1);
     }
@@ -152,11 +151,10 @@ class GcsObjectStoreTest extends BucketStoreContract {
     void aChunkThatWasNotStoredIsSentAgain() throws IOException {
         useProxy(PATIENCE, "");
         AtomicBoolean first = new AtomicBoolean(true);
-        faults.refuse(
-                r ->
-                        r.method().equals("PUT") && first.getAndSet(false)
-                                ? Optional.of(new Refusal("308 Resume Incomplete", "", ""))
-                                : Optional.empty());
+        faults.refuse(r ->
+                r.method().equals("PUT") && first.getAndSet(false)
+                        ? Optional.of(new Refusal("308 Resume Incomplete", "", ""))
+                        : Optional.empty());
         byte[] content = random(2 * PART);
         store.put("x", Files.write(directory.resolve("large"), content));
         assertThat(store.get("x")).isEqualTo(content);
@@ -178,11 +176,10 @@ class GcsObjectStoreTest extends BucketStoreContract {
         credentials =
                 IdentityPoolCredentials.fromStream(
                         new ByteArrayInputStream(bytes(account)), this::tokenService);
-        faults.refuse(
-                r ->
-                        r.header("Authorization").equals(Optional.of("Bearer access-2"))
-                                ? Optional.empty()
-                                : Optional.of(new Refusal("401 Unauthorized", "", "")));
+        faults.refuse(r ->
+                r.header("Authorization").equals(Optional.of("Bearer access-2"))
+                        ? Optional.empty()
+                        : Optional.of(new Refusal("401 Unauthorized", "", "")));
         try (ObjectStore authorized = open(faults.port(), PATIENCE, "")) {
             authorized.put("x", Files.write(directory.resolve("large"), random(PART + 1)));
             assertThat(authorized.get("x")).hasSize(PART + 1);

@@ -46,12 +46,10 @@ class ForwardProxyTest {
         byte[] large = new byte[TestBucket.PART + 1];
         new Random(1).nextBytes(large);
         try (S3Faults proxy = new S3Faults(S3TestServer.shared().port())) {
-            proxy.refuse(
-                    request ->
-                            request.header("Proxy-Authorization")
-                                            .equals(Optional.of("Basic bWU6cHc="))
-                                    ? Optional.empty()
-                                    : Optional.of(LOGIN_REQUIRED));
+            proxy.refuse(request ->
+                    request.header("Proxy-Authorization").equals(Optional.of("Basic bWU6cHc="))
+                            ? Optional.empty()
+                            : Optional.of(LOGIN_REQUIRED));
             try (S3ObjectStore store = open(S3TestServer.shared().port(), proxy, "")) {
                 store.put("t/small", small);
                 store.put("t/large", Files.write(folder.resolve("large"), large));
@@ -62,11 +60,10 @@ class ForwardProxyTest {
             assertThat(proxy.requests())
                     .noneMatch(request -> request.header("Upgrade").isPresent())
                     .as("a proxy removes its headers, so they must not be signed")
-                    .noneMatch(
-                            request ->
-                                    request.header("Authorization")
-                                            .orElseThrow()
-                                            .matches(".*(connection|proxy).*"));
+                    .noneMatch(request ->
+                            request.header("Authorization")
+                                    .orElseThrow()
+                                    .matches(".*(connection|proxy).*"));
         }
     }
 

@@ -143,24 +143,23 @@ class OtherStoresTest {
             // The write was retried, so there are two versions.
             List<String> versions = new CopyOnWriteArrayList<>(List.of("v2", "v1"));
             List<String> deletions = new CopyOnWriteArrayList<>();
-            server.refuse(
-                    request -> {
-                        if (request.method().equals("HEAD")) {
-                            return Optional.of(
-                                    versions.isEmpty()
-                                            ? new Refusal("404 Not Found", "", "")
-                                            : new Refusal(
-                                                    "200 OK",
-                                                    "x-amz-version-id: " + versions.getFirst(),
-                                                    ""));
-                        }
-                        deletions.add(request.path().replaceFirst(".*/t/", ""));
-                        if (!permitted && request.path().contains("versionId")) {
-                            return Optional.of(Refusal.error("403 Forbidden", "AccessDenied", ""));
-                        }
-                        versions.removeFirst();
-                        return Optional.of(new Refusal("204 No Content", "", ""));
-                    });
+            server.refuse(request -> {
+                if (request.method().equals("HEAD")) {
+                    return Optional.of(
+                            versions.isEmpty()
+                                    ? new Refusal("404 Not Found", "", "")
+                                    : new Refusal(
+                                            "200 OK",
+                                            "x-amz-version-id: " + versions.getFirst(),
+                                            ""));
+                }
+                deletions.add(request.path().replaceFirst(".*/t/", ""));
+                if (!permitted && request.path().contains("versionId")) {
+                    return Optional.of(Refusal.error("403 Forbidden", "AccessDenied", ""));
+                }
+                versions.removeFirst();
+                return Optional.of(new Refusal("204 No Content", "", ""));
+            });
 
             store.purge("t/x");
 
@@ -189,11 +188,10 @@ class OtherStoresTest {
     @ParameterizedTest
     @ValueSource(strings = {"501 Not Implemented", "400 Bad Request", "405 Method Not Allowed"})
     void aServerWithoutConditionalWritesIsFoundOut(String status) throws IOException {
-        server.refuse(
-                r ->
-                        r.header("If-Match").or(() -> r.header("If-None-Match")).isPresent()
-                                ? Optional.of(Refusal.error(status, "NotImplemented", "no"))
-                                : Optional.empty());
+        server.refuse(r ->
+                r.header("If-Match").or(() -> r.header("If-None-Match")).isPresent()
+                        ? Optional.of(Refusal.error(status, "NotImplemented", "no"))
+                        : Optional.empty());
         try (S3ObjectStore store = TestBucket.open(server.port(), bucket)) {
             assertThatThrownBy(() -> store.putIfAbsent("state", new byte[1]))
                     .isInstanceOf(UnsupportedConditionException.class)
@@ -211,11 +209,10 @@ class OtherStoresTest {
     /** As Ceph RGW and DigitalOcean Spaces do. */
     @Test
     void aServerThatRefusesQuotedETagsGetsThemWithoutQuotes() throws IOException {
-        server.refuse(
-                r ->
-                        r.header("If-Match")
-                                .filter(tag -> tag.startsWith("\""))
-                                .map(_ -> PRECONDITION_FAILED));
+        server.refuse(r ->
+                r.header("If-Match")
+                        .filter(tag -> tag.startsWith("\""))
+                        .map(_ -> PRECONDITION_FAILED));
         try (S3ObjectStore store = TestBucket.open(server.port(), bucket)) {
             String first = store.putIfAbsent("x", new byte[1]);
             store.putIfUnchanged("x", new byte[2], first);
@@ -273,11 +270,10 @@ class OtherStoresTest {
             String empty =
                     "<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>t/a"
                             + "</NextContinuationToken></ListBucketResult>";
-            server.refuse(
-                    r ->
-                            r.path().contains("continuation-token")
-                                    ? Optional.empty()
-                                    : Optional.of(new Refusal("200 OK", "", empty)));
+            server.refuse(r ->
+                    r.path().contains("continuation-token")
+                            ? Optional.empty()
+                            : Optional.of(new Refusal("200 OK", "", empty)));
             assertThat(store.list("t/")).extracting(ObjectInfo::key).containsExactly("t/b/x");
             assertThat(store.listFolders("t/")).containsExactly("b");
         }

@@ -17,13 +17,12 @@ class SupersededVersionsTest {
     private final List<String> deleted = new ArrayList<>();
     private BucketException.Kind failure;
     private final SupersededVersions versions =
-            new SupersededVersions(
-                    (name, version) -> {
-                        deleted.add(name + "@" + version);
-                        if (failure != null) {
-                            throw new BucketException(failure, "refused", null);
-                        }
-                    });
+            new SupersededVersions((name, version) -> {
+                deleted.add(name + "@" + version);
+                if (failure != null) {
+                    throw new BucketException(failure, "refused", null);
+                }
+            });
 
     private void replace(String name, String... ids) throws BucketException {
         for (String id : ids) {
@@ -36,16 +35,13 @@ class SupersededVersionsTest {
         replace("lease", "1", "2", "2");
         replace("other", "7");
         replace("unversioned", null, null, "null", "null");
-        assertThatThrownBy(
-                        () ->
-                                versions.replace(
-                                        "lease",
-                                        () -> {
-                                            throw new BucketException(
-                                                    BucketException.Kind.CONDITION_FAILED,
-                                                    "412",
-                                                    null);
-                                        }))
+        assertThatThrownBy(() ->
+                        versions.replace(
+                                "lease",
+                                () -> {
+                                    throw new BucketException(
+                                            BucketException.Kind.CONDITION_FAILED, "412", null);
+                                }))
                 .isInstanceOf(BucketException.class);
 
         assertThat(deleted).containsExactly("lease@1");

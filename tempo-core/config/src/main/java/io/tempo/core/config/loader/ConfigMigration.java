@@ -175,12 +175,8 @@ public final class ConfigMigration {
     private void target() {
         String old = YamlTree.text(tree.get("target"));
         RetiredKeys.successorOfTarget(old)
-                .ifPresent(
-                        next ->
-                                set(
-                                        "target",
-                                        next.target(),
-                                        "there is no " + old + "; " + next.advice()));
+                .ifPresent(next ->
+                        set("target", next.target(), "there is no " + old + "; " + next.advice()));
     }
 
     /**

@@ -52,18 +52,15 @@ final class FlagHelp {
         String common = COMMON.replace("TARGETS", targets);
         StringBuilder others = new StringBuilder();
         StringBuilder ignored = new StringBuilder();
-        CommandLine.PATHS.forEach(
-                (flag, path) -> {
-                    if (!hasEffect(path)) {
-                        ignored.append("  -").append(flag).append('\n');
-                    } else if (!common.contains("  -" + flag + "=")) {
-                        String value = Rendering.defaultOf(Schema.leafAt(path));
-                        others.append("  -")
-                                .append(flag)
-                                .append(value.isEmpty() ? "" : "=" + value);
-                        others.append("\n        key ").append(path).append('\n');
-                    }
-                });
+        CommandLine.PATHS.forEach((flag, path) -> {
+            if (!hasEffect(path)) {
+                ignored.append("  -").append(flag).append('\n');
+            } else if (!common.contains("  -" + flag + "=")) {
+                String value = Rendering.defaultOf(Schema.leafAt(path));
+                others.append("  -").append(flag).append(value.isEmpty() ? "" : "=" + value);
+                others.append("\n        key ").append(path).append('\n');
+            }
+        });
         return common
                 + "\nOther flags, each with its default and its key in docs/configuration.md:\n"
                 + others

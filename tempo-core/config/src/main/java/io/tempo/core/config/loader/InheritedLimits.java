@@ -86,22 +86,20 @@ final class InheritedLimits {
 
     /** Records which keys of {@code compaction} an entry leaves out. */
     void note(String tenant, Predicate<String> isStated) {
-        differing.forEach(
-                (key, tenants) -> {
-                    if (!isStated.test(key)) {
-                        tenants.add(tenant);
-                    }
-                });
+        differing.forEach((key, tenants) -> {
+            if (!isStated.test(key)) {
+                tenants.add(tenant);
+            }
+        });
     }
 
     /** One line for each inherited key that Tempo 2 would not inherit. */
     List<String> warnings() {
         return differing.entrySet().stream()
                 .filter(key -> !key.getValue().isEmpty())
-                .map(
-                        key ->
-                                "compaction.%s is inherited from overrides.defaults, which Tempo 2 did not do, by the entries of %s"
-                                        .formatted(key.getKey(), names(key.getValue())))
+                .map(key ->
+                        "compaction.%s is inherited from overrides.defaults, which Tempo 2 did not do, by the entries of %s"
+                                .formatted(key.getKey(), names(key.getValue())))
                 .toList();
     }
 

@@ -55,9 +55,8 @@ record TempoTwoFile(YamlNode.Mapping root, List<ConfigProblem> warnings) {
         // One endpoint suggests a file for Tempo 2.7 or later, where the others were on localhost
         // too.
         if (!ChangedDefaults.statesAnEndpoint(after)) {
-            onLocalhost.forEach(
-                    receiver ->
-                            refusals.add(receiver + ". A file of Tempo 2 must state the address"));
+            onLocalhost.forEach(receiver ->
+                    refusals.add(receiver + ". A file of Tempo 2 must state the address"));
         }
         Position file = new Position(source, 0, 0);
         if (!refusals.isEmpty()) {

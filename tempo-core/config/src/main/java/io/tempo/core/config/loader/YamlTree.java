@@ -115,15 +115,14 @@ final class YamlTree {
     /** The document as it was parsed, with the edits. What was added has this position. */
     YamlNode.Mapping toNode(Position added) {
         List<YamlNode.Entry> nodes = new ArrayList<>();
-        entries.forEach(
-                (key, value) -> {
-                    Position at =
-                            value instanceof YamlNode.Scalar moved && moved.position().line() > 0
-                                    ? moved.position()
-                                    : added;
-                    at = positions.getOrDefault(key, at);
-                    nodes.add(new YamlNode.Entry(at, key, node(value, at)));
-                });
+        entries.forEach((key, value) -> {
+            Position at =
+                    value instanceof YamlNode.Scalar moved && moved.position().line() > 0
+                            ? moved.position()
+                            : added;
+            at = positions.getOrDefault(key, at);
+            nodes.add(new YamlNode.Entry(at, key, node(value, at)));
+        });
         return new YamlNode.Mapping(added, List.copyOf(nodes));
     }
 
@@ -140,11 +139,10 @@ final class YamlTree {
     @Override
     public String toString() {
         StringBuilder out = new StringBuilder();
-        entries.forEach(
-                (key, value) ->
-                        out.append(key.matches("[A-Za-z_][\\w./-]*") ? key : quoted(key))
-                                .append(':')
-                                .append(afterKey(value)));
+        entries.forEach((key, value) ->
+                out.append(key.matches("[A-Za-z_][\\w./-]*") ? key : quoted(key))
+                        .append(':')
+                        .append(afterKey(value)));
         return out.toString();
     }
 

@@ -30,12 +30,10 @@ public record ExpandedText(String marked, Marks marks, List<String> values) {
         String marked =
                 REFERENCE
                         .matcher(text)
-                        .replaceAll(
-                                reference -> {
-                                    values.add(reference.group());
-                                    return marks.mark(
-                                            values.size() - 1, reference.group().length());
-                                });
+                        .replaceAll(reference -> {
+                            values.add(reference.group());
+                            return marks.mark(values.size() - 1, reference.group().length());
+                        });
         return new ExpandedText(marked, marks, values);
     }
 
@@ -66,12 +64,11 @@ public record ExpandedText(String marked, Marks marks, List<String> values) {
                                 + "*)(?=[ \\t\\r]*$)");
         String text =
                 alone.matcher(marked)
-                        .replaceAll(
-                                line -> {
-                                    String value = line.group(1) + fill(line.group(2));
-                                    boolean block = YamlDocument.isBlock(value);
-                                    return Matcher.quoteReplacement(block ? value : line.group());
-                                });
+                        .replaceAll(line -> {
+                            String value = line.group(1) + fill(line.group(2));
+                            boolean block = YamlDocument.isBlock(value);
+                            return Matcher.quoteReplacement(block ? value : line.group());
+                        });
         return new ExpandedText(text, marks, values);
     }
 }

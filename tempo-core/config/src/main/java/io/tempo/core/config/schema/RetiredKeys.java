@@ -170,10 +170,9 @@ public final class RetiredKeys {
     static Optional<String> adviceOnValue(String path, Object value) {
         if (path.equals("target")) {
             return successorOfTarget((String) value)
-                    .map(
-                            next ->
-                                    "That target of Tempo 2 is now %s; %s"
-                                            .formatted(next.target(), next.advice()));
+                    .map(next ->
+                            "That target of Tempo 2 is now %s; %s"
+                                    .formatted(next.target(), next.advice()));
         }
         return path.equals("storage.trace.block.version")
                         && ((String) value).matches("v2|vParquet2?")

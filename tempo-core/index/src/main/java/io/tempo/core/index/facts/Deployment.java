@@ -54,11 +54,10 @@ public record Deployment(String environment, String version) {
                 names.attribute(table, AttributeScope.RESOURCE, VERSION, text -> text);
         Interner<Deployment> distinct = Interners.newStrongInterner();
         return IntStream.range(0, table.resourceCount())
-                .mapToObj(
-                        resource ->
-                                new Deployment(
-                                        names.text(environments.applyAsInt(resource)),
-                                        names.text(versions.applyAsInt(resource))))
+                .mapToObj(resource ->
+                        new Deployment(
+                                names.text(environments.applyAsInt(resource)),
+                                names.text(versions.applyAsInt(resource))))
                 .map(distinct::intern)
                 .toList();
     }

@@ -40,9 +40,8 @@ public final class ErrorsByBlock implements Cacheable {
         for (var error : other.counts.tallies().entrySet()) {
             error.getValue()
                     .cells()
-                    .forEach(
-                            (block, _, traces) ->
-                                    add(numbers.applyAsInt((int) block), error.getKey(), traces));
+                    .forEach((block, _, traces) ->
+                            add(numbers.applyAsInt((int) block), error.getKey(), traces));
         }
     }
 

@@ -59,12 +59,11 @@ final class GraphQlRoutes {
             int[] ascending = counts.values().stream().mapToInt(count -> count).sorted().toArray();
             int beyond = ascending.length - MAX_OPERATIONS;
             int tooRare = beyond > 0 ? ascending[beyond - 1] : 0;
-            counts.forEach(
-                    (key, count) -> {
-                        if (count > tooRare) {
-                            frequent.add(TraceOrder.mix(key));
-                        }
-                    });
+            counts.forEach((key, count) -> {
+                if (count > tooRare) {
+                    frequent.add(TraceOrder.mix(key));
+                }
+            });
         }
         return frequent;
     }

@@ -56,11 +56,10 @@ final class Probes {
         parents = CallParents.of(table);
         mayHaveAgents =
                 Conventions.USER_AGENT.stream()
-                        .anyMatch(
-                                key ->
-                                        table.distinctTexts(AttributeScope.SPAN, key)
-                                                .map(Probes::hasAgent)
-                                                .orElse(true));
+                        .anyMatch(key ->
+                                table.distinctTexts(AttributeScope.SPAN, key)
+                                        .map(Probes::hasAgent)
+                                        .orElse(true));
         agents =
                 names.attribute(
                         table, AttributeScope.SPAN, Conventions.USER_AGENT, Probes::ofAgent);

@@ -212,11 +212,10 @@ public final class RouteSeries implements Cacheable {
         long to = Math.ceilDiv(toSecond, stepSeconds);
         IntPredicate isKept = cell -> cells.get(STEP, cell) >= from && cells.get(STEP, cell) < to;
         if (IntStream.range(0, keys.size())
-                .allMatch(
-                        series ->
-                                firstCells[series] < firstCells[series + 1]
-                                        && isKept.test(firstCells[series])
-                                        && isKept.test(firstCells[series + 1] - 1))) {
+                .allMatch(series ->
+                        firstCells[series] < firstCells[series + 1]
+                                && isKept.test(firstCells[series])
+                                && isKept.test(firstCells[series + 1] - 1))) {
             return this;
         }
         List<SeriesKey> keptKeys = new ArrayList<>();

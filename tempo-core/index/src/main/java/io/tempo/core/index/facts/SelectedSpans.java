@@ -85,11 +85,10 @@ public record SelectedSpans(RowGroupFacts facts, ParquetFile file, Object key) {
                 (_, chunk, from, to) ->
                         lacking.forEach((page, rows) -> copy(chunk.page(page), from, to, rows)));
         int[] traces = unread.stream().toArray();
-        lacking.forEach(
-                (page, rows) -> {
-                    pieces.get(page).addFirst(new Piece(traces, firstSpans(traces), rows.build()));
-                    keep(page, pieces.get(page));
-                });
+        lacking.forEach((page, rows) -> {
+            pieces.get(page).addFirst(new Piece(traces, firstSpans(traces), rows.build()));
+            keep(page, pieces.get(page));
+        });
         return pieces;
     }
 

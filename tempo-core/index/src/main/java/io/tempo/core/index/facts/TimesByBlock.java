@@ -30,11 +30,10 @@ public record TimesByBlock(Map<Integer, TraceTimes> times) implements Cacheable 
     byte[] toBytes() {
         PageOutput out = new PageOutput();
         out.writeVarint(times.size());
-        times.forEach(
-                (block, own) -> {
-                    out.writeVarint(block);
-                    own.write(out);
-                });
+        times.forEach((block, own) -> {
+            out.writeVarint(block);
+            own.write(out);
+        });
         return out.toByteArray();
     }
 

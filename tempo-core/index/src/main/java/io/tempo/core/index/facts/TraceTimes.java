@@ -89,11 +89,10 @@ public final class TraceTimes {
         long last = 0;
         for (CountHistogram tally : sums.of(CountKey.Kind.TRACE).values()) {
             tally.cells()
-                    .forEach(
-                            (step, _, traces) -> {
-                                long second = spec.startSecond() + step * spec.stepSeconds();
-                                byMinute.merge(second / 60 * 60, traces, Long::sum);
-                            });
+                    .forEach((step, _, traces) -> {
+                        long second = spec.startSecond() + step * spec.stepSeconds();
+                        byMinute.merge(second / 60 * 60, traces, Long::sum);
+                    });
             first = Math.min(first, tally.firstSecond());
             last = Math.max(last, tally.lastSecond());
         }

@@ -44,16 +44,15 @@ record IndexHead(List<Member> members, Map<String, List<IndexPage>> parts) {
             out.writeVarint(member.rowGroups());
         }
         out.writeVarint(parts.size());
-        parts.forEach(
-                (name, pages) -> {
-                    out.writeText(name);
-                    out.writeVarint(pages.size());
-                    long end = 0;
-                    for (IndexPage page : pages) {
-                        page.write(out, end);
-                        end = page.end();
-                    }
-                });
+        parts.forEach((name, pages) -> {
+            out.writeText(name);
+            out.writeVarint(pages.size());
+            long end = 0;
+            for (IndexPage page : pages) {
+                page.write(out, end);
+                end = page.end();
+            }
+        });
         byte[] head = out.toByteArray();
         out.writeInt(head.length);
         out.writeInt(checksum(ByteBuffer.wrap(head)));

@@ -126,15 +126,11 @@ final class FlatPages {
     Set<String> keys(AttributeScope scope, Set<Integer> chunks) {
         return directory.columns().keySet().stream()
                 .filter(directory::has)
-                .filter(
-                        name ->
-                                scope != AttributeScope.SPAN
-                                        || chunks.stream()
-                                                .anyMatch(
-                                                        chunk ->
-                                                                directory
-                                                                        .numbers(name, chunk)
-                                                                        .isPresent()))
+                .filter(name ->
+                        scope != AttributeScope.SPAN
+                                || chunks.stream()
+                                        .anyMatch(chunk ->
+                                                directory.numbers(name, chunk).isPresent()))
                 .flatMap(name -> FlatColumns.key(scope, name).stream())
                 .collect(Collectors.toCollection(TreeSet::new));
     }

@@ -161,24 +161,21 @@ public final class FlatQuery {
 
     /** Whether each span of a row group stays in its step when its start is rounded to seconds. */
     boolean fits(TraceTable rowGroup) {
-        return axis.map(
-                        steps ->
-                                (steps.intervals() == 1
-                                                || (isWhole(steps.startNanos())
-                                                        && isWhole(steps.stepNanos())))
-                                        && fits(rowGroup, steps.startNanos())
-                                        && fits(rowGroup, steps.endNanos()))
+        return axis.map(steps ->
+                        (steps.intervals() == 1
+                                        || (isWhole(steps.startNanos())
+                                                && isWhole(steps.stepNanos())))
+                                && fits(rowGroup, steps.startNanos())
+                                && fits(rowGroup, steps.endNanos()))
                 .orElse(true);
     }
 
     private static boolean fits(TraceTable rowGroup, long edgeNanos) {
         return isWhole(edgeNanos)
                 || rowGroup.bounds(NumberField.SPAN_START)
-                        .filter(
-                                starts ->
-                                        edgeNanos < starts.min()
-                                                || edgeNanos - FlatColumns.SECOND_NANOS
-                                                        > starts.max())
+                        .filter(starts ->
+                                edgeNanos < starts.min()
+                                        || edgeNanos - FlatColumns.SECOND_NANOS > starts.max())
                         .isPresent();
     }
 

@@ -81,10 +81,8 @@ public final class FlatScan {
                         .toList();
         if (query.comparesAttributes()) {
             directory.columns().keySet().stream()
-                    .filter(
-                            name ->
-                                    !Set.of(FlatColumns.DURATION, FlatColumns.POSITION)
-                                            .contains(name))
+                    .filter(name ->
+                            !Set.of(FlatColumns.DURATION, FlatColumns.POSITION).contains(name))
                     .filter(name -> !FlatColumns.OF_PARENTS.contains(name))
                     .forEach(names::add);
         }
@@ -154,11 +152,10 @@ public final class FlatScan {
             return Optional.empty();
         }
         return query.names().stream()
-                        .allMatch(
-                                name ->
-                                        directory.covers(name)
-                                                || (directory.has(FlatColumns.POSITION)
-                                                        && query.substitute(name).isPresent()))
+                        .allMatch(name ->
+                                directory.covers(name)
+                                        || (directory.has(FlatColumns.POSITION)
+                                                && query.substitute(name).isPresent()))
                 ? Optional.of(
                                 new FlatScan(
                                         query,
@@ -247,11 +244,10 @@ public final class FlatScan {
     /** Returns the row group's traces that match the query. Throws like {@link #forEach}. */
     public BitSet traces(MatchingTraces query) {
         BitSet found = new BitSet();
-        forEachBatch(
-                batch -> {
-                    int[] traces = batch.traceRows();
-                    query.find(batch).stream().forEach(row -> found.set(traces[row]));
-                });
+        forEachBatch(batch -> {
+            int[] traces = batch.traceRows();
+            query.find(batch).stream().forEach(row -> found.set(traces[row]));
+        });
         return found;
     }
 

@@ -87,11 +87,8 @@ sealed interface RowFilter {
                             _)
                     when operator == SpansetOperator.CHILD ->
                     onParents(of(left.expression()))
-                            .map(
-                                    parents ->
-                                            new Junction(
-                                                    true,
-                                                    List.of(parents, of(right.expression()))));
+                            .map(parents ->
+                                    new Junction(true, List.of(parents, of(right.expression()))));
             default -> Optional.empty();
         };
     }
@@ -155,12 +152,11 @@ sealed interface RowFilter {
                 };
         return columns.stream()
                 .findFirst()
-                .filter(
-                        column ->
-                                columns.size() == 1
-                                        && FlatColumns.name(column).isPresent()
-                                        && (column instanceof TableColumn.Attribute
-                                                || FlatColumns.INTRINSICS.containsKey(column)));
+                .filter(column ->
+                        columns.size() == 1
+                                && FlatColumns.name(column).isPresent()
+                                && (column instanceof TableColumn.Attribute
+                                        || FlatColumns.INTRINSICS.containsKey(column)));
     }
 
     /** Evaluates the conditions on the dictionaries of a table. */

@@ -39,10 +39,9 @@ record CoarseRollup(ByteBuffer directory, Map<RollupSection, ByteBuffer> section
     /** The sections of a sum, in their stored order. */
     static final List<RollupSection> SUMMED =
             RollupSection.ALL.stream()
-                    .filter(
-                            section ->
-                                    !(section instanceof RollupSection.OfCounts counts)
-                                            || LAYERS.contains(counts.layer()))
+                    .filter(section ->
+                            !(section instanceof RollupSection.OfCounts counts)
+                                    || LAYERS.contains(counts.layer()))
                     .toList();
 
     private static final int MAX_GROUPS = 30_000;

@@ -136,11 +136,10 @@ final class TierBuilder {
         return groups.stream()
                 .map(group -> group.get(dimension))
                 .distinct()
-                .mapToLong(
-                        value ->
-                                groups.size() <= maxGroups && value instanceof String text
-                                        ? 1L + text.length()
-                                        : 1)
+                .mapToLong(value ->
+                        groups.size() <= maxGroups && value instanceof String text
+                                ? 1L + text.length()
+                                : 1)
                 .sum();
     }
 
@@ -173,15 +172,12 @@ final class TierBuilder {
             throws IOException {
         List<Layer> layers =
                 Arrays.stream(Layer.values())
-                        .filter(
-                                layer ->
-                                        sections.contains(
-                                                new RollupSection.OfCounts(view, tier, layer)))
+                        .filter(layer ->
+                                sections.contains(new RollupSection.OfCounts(view, tier, layer)))
                         .toList();
         counts.pages(layers, maxPageBytes)
-                .forEach(
-                        (layer, page) ->
-                                pages.put(new RollupSection.OfCounts(view, tier, layer), page));
+                .forEach((layer, page) ->
+                        pages.put(new RollupSection.OfCounts(view, tier, layer), page));
         if (periods != null && sections.contains(new RollupSection.OfExemplars(view, tier))) {
             pages.put(new RollupSection.OfExemplars(view, tier), periods.exemplars());
         }

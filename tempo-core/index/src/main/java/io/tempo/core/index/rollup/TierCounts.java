@@ -181,10 +181,8 @@ final class TierCounts {
                     .forEach(layer -> open.put(layer, new PageOutput()));
             for (int group = 0; group < buffers.size() && !open.isEmpty(); group++) {
                 GroupCounts counts = hasSpilled ? runs.merged(group, decoded) : buffers.get(group);
-                open.forEach(
-                        (layer, page) ->
-                                page.writeBytes(
-                                        coarsener.convert(counts, runs.layer, layer).encode()));
+                open.forEach((layer, page) ->
+                        page.writeBytes(coarsener.convert(counts, runs.layer, layer).encode()));
                 open.values().removeIf(page -> page.size() > maxPageBytes);
             }
             open.forEach((layer, page) -> pages.put(layer, page.toByteArray()));

@@ -44,11 +44,10 @@ final class Totals {
     /** Writes the number of a group's hours, then each hour with its totals. */
     static void write(Map<Long, Totals> hours, PageOutput out) {
         out.writeVarint(hours.size());
-        hours.forEach(
-                (hour, totals) -> {
-                    out.writeVarint(hour);
-                    totals.write(out);
-                });
+        hours.forEach((hour, totals) -> {
+            out.writeVarint(hour);
+            totals.write(out);
+        });
     }
 
     private void write(PageOutput out) {

@@ -244,10 +244,8 @@ record ViewQuery(
         private Optional<Dimension> use(Dimension.Type type, FieldExpression expression) {
             Optional<Dimension> found =
                     view.dimensions.stream()
-                            .filter(
-                                    one ->
-                                            one.type() == type
-                                                    && one.text().equals(expression.text()))
+                            .filter(one ->
+                                    one.type() == type && one.text().equals(expression.text()))
                             .findFirst();
             found.ifPresent(one -> dimensions |= view.bit(one));
             return found;

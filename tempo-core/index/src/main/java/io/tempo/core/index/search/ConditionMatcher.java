@@ -214,12 +214,11 @@ final class ConditionMatcher {
         if (!listed.isEmpty()) {
             summary.values(file, comparison.field())
                     .values()
-                    .forEach(
-                            (value, rowGroups) -> {
-                                if (rowGroups.intersects(listed) && mayHold(comparison, value)) {
-                                    kept.or(rowGroups);
-                                }
-                            });
+                    .forEach((value, rowGroups) -> {
+                        if (rowGroups.intersects(listed) && mayHold(comparison, value)) {
+                            kept.or(rowGroups);
+                        }
+                    });
             kept.and(listed);
         }
         return kept;
@@ -232,10 +231,8 @@ final class ConditionMatcher {
         BitSet kept = new BitSet();
         summary.values(file, comparison.field())
                 .bounds()
-                .forEach(
-                        (rowGroup, bounds) ->
-                                kept.set(
-                                        rowGroup, mayHold(comparison, bounds.min(), bounds.max())));
+                .forEach((rowGroup, bounds) ->
+                        kept.set(rowGroup, mayHold(comparison, bounds.min(), bounds.max())));
         kept.and(unlisted);
         return kept;
     }

@@ -61,21 +61,19 @@ final class FieldValues {
      * firstRowGroup} here.
      */
     void addAll(FieldValues other, int firstRowGroup) {
-        other.values.forEach(
-                (value, rowGroups) ->
-                        rowGroups.stream().forEach(each -> add(value, firstRowGroup + each)));
+        other.values.forEach((value, rowGroups) ->
+                rowGroups.stream().forEach(each -> add(value, firstRowGroup + each)));
         other.bounds.forEach((rowGroup, more) -> add(more, firstRowGroup + rowGroup));
     }
 
     /** Replaces the values by the bounds of the numbers among them. */
     void dropValues() {
-        values.forEach(
-                (value, rowGroups) -> {
-                    if (value.isNumber() && !Double.isNaN(value.number())) {
-                        Bounds point = new Bounds(value.number(), value.number());
-                        rowGroups.stream().forEach(rowGroup -> add(point, rowGroup));
-                    }
-                });
+        values.forEach((value, rowGroups) -> {
+            if (value.isNumber() && !Double.isNaN(value.number())) {
+                Bounds point = new Bounds(value.number(), value.number());
+                rowGroups.stream().forEach(rowGroup -> add(point, rowGroup));
+            }
+        });
         values.clear();
         valueBytes = 0;
     }
@@ -99,12 +97,11 @@ final class FieldValues {
         sorted.keySet().forEach(value -> value.write(out));
         sorted.values().forEach(out::writeBits);
         out.writeVarint(bounds.size());
-        bounds.forEach(
-                (rowGroup, range) -> {
-                    out.writeVarint(rowGroup);
-                    out.writeDouble(range.min);
-                    out.writeDouble(range.max);
-                });
+        bounds.forEach((rowGroup, range) -> {
+            out.writeVarint(rowGroup);
+            out.writeDouble(range.min);
+            out.writeDouble(range.max);
+        });
     }
 
     static FieldValues read(PageInput in) throws IOException {

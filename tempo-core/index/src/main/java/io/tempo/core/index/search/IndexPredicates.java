@@ -82,15 +82,12 @@ public final class IndexPredicates {
             valueHashes.add(trace);
         }
         words.probe()
-                .ifPresent(
-                        probe ->
-                                probe.number()
-                                        .ifPresent(
-                                                number ->
-                                                        valueHashes.add(
-                                                                new IndexPredicate.HasValueHash(
-                                                                        new Static.FloatValue(
-                                                                                number)))));
+                .ifPresent(probe ->
+                        probe.number()
+                                .ifPresent(number ->
+                                        valueHashes.add(
+                                                new IndexPredicate.HasValueHash(
+                                                        new Static.FloatValue(number)))));
         return Optional.of(anyOf(valueHashes));
     }
 

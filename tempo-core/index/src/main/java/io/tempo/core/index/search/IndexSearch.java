@@ -148,13 +148,11 @@ public final class IndexSearch {
         Map<String, Summary.Field> fields = Summary.of(file).fields();
         for (AttributeScope scope : names.scopes()) {
             String prefix = FieldNames.prefix(scope);
-            fields.forEach(
-                    (name, field) -> {
-                        if (name.startsWith(prefix)
-                                && field.presence().present().intersects(rowGroups)) {
-                            names.add(scope, name.substring(prefix.length()));
-                        }
-                    });
+            fields.forEach((name, field) -> {
+                if (name.startsWith(prefix) && field.presence().present().intersects(rowGroups)) {
+                    names.add(scope, name.substring(prefix.length()));
+                }
+            });
         }
         return RowGroups.copy(rowGroups);
     }
@@ -166,13 +164,12 @@ public final class IndexSearch {
         for (AttributeScope scope : names.scopes()) {
             String prefix = FieldNames.prefix(scope);
             summary.fields()
-                    .forEach(
-                            (name, field) -> {
-                                if (name.startsWith(prefix)
-                                        && !names.knows(scope, name.substring(prefix.length()))) {
-                                    kept.or(field.presence().present());
-                                }
-                            });
+                    .forEach((name, field) -> {
+                        if (name.startsWith(prefix)
+                                && !names.knows(scope, name.substring(prefix.length()))) {
+                            kept.or(field.presence().present());
+                        }
+                    });
         }
         kept.and(among);
         return kept;
@@ -190,12 +187,11 @@ public final class IndexSearch {
         for (String name : listed.isEmpty() ? List.<String>of() : names) {
             summary.values(file, name)
                     .values()
-                    .forEach(
-                            (value, having) -> {
-                                if (having.intersects(listed)) {
-                                    values.add(value.toTagValue());
-                                }
-                            });
+                    .forEach((value, having) -> {
+                        if (having.intersects(listed)) {
+                            values.add(value.toTagValue());
+                        }
+                    });
         }
         return listed;
     }
@@ -213,12 +209,11 @@ public final class IndexSearch {
             if (RowGroups.without(among, kept).intersects(field.present())) {
                 summary.values(file, name)
                         .values()
-                        .forEach(
-                                (value, having) -> {
-                                    if (!values.knows(value.toTagValue())) {
-                                        kept.or(having);
-                                    }
-                                });
+                        .forEach((value, having) -> {
+                            if (!values.knows(value.toTagValue())) {
+                                kept.or(having);
+                            }
+                        });
             }
         }
         kept.and(among);

@@ -42,11 +42,10 @@ record LostValues(boolean allFields, Map<String, BitSet> fields) implements Cach
         if (allFields || !fields.isEmpty()) {
             PageOutput out = new PageOutput();
             out.writeVarint(allFields ? 1 : 0);
-            fields.forEach(
-                    (name, rowGroups) -> {
-                        out.writeText(name);
-                        out.writeBits(rowGroups);
-                    });
+            fields.forEach((name, rowGroups) -> {
+                out.writeText(name);
+                out.writeBits(rowGroups);
+            });
             writer.headPage(PART, out.toByteArray());
         }
     }

@@ -169,12 +169,11 @@ final class SummaryBuilder {
     /** What this summary lacks of the summaries that were added to it. */
     LostValues lostValues() {
         Map<String, BitSet> lost = new TreeMap<>();
-        fields.forEach(
-                (name, field) -> {
-                    if (!field.listsValues && !field.wasListed.isEmpty()) {
-                        lost.put(name, field.wasListed);
-                    }
-                });
+        fields.forEach((name, field) -> {
+            if (!field.listsValues && !field.wasListed.isEmpty()) {
+                lost.put(name, field.wasListed);
+            }
+        });
         return new LostValues(hasTooManyFields, lost);
     }
 

@@ -89,10 +89,8 @@ final class ValueHashRun {
         if (runs.stream().anyMatch(run -> run.readsAhead && run.unread.isEmpty())) {
             Concurrently.forEach(
                     runs.stream()
-                            .filter(
-                                    run ->
-                                            run.readsAhead
-                                                    && run.unread.size() <= run.lastReadPages / 2)
+                            .filter(run ->
+                                    run.readsAhead && run.unread.size() <= run.lastReadPages / 2)
                             .toList(),
                     CONCURRENT_READS,
                     run -> {

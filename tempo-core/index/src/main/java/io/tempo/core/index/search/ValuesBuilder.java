@@ -166,31 +166,28 @@ final class ValuesBuilder implements IndexPart.Builder {
     }
 
     private void addIntrinsics() {
-        FieldNames.TEXTS.forEach(
-                (intrinsic, field) -> {
-                    StringColumn column = table.strings(field);
-                    collector.begin(rowGroup, column.strings(), stripes(table, intrinsic));
-                    for (int i = 0, count = owners(table, intrinsic); i < count; i++) {
-                        collector.add(i, ValueType.STRING, column.ids()[i]);
-                    }
-                    fields.add(collector.end(intrinsic.text(), summary));
-                });
-        FieldNames.CODES.forEach(
-                (intrinsic, field) -> {
-                    long[] codes = table.numbers(field);
-                    collector.begin(rowGroup, ByteStrings.EMPTY, stripes(table, intrinsic));
-                    for (int i = 0, count = owners(table, intrinsic); i < count; i++) {
-                        collector.add(i, ValueType.INT, codes[i]);
-                    }
-                    fields.add(collector.end(intrinsic.text(), summary));
-                });
-        FieldNames.DURATIONS.forEach(
-                (intrinsic, field) -> {
-                    collector.begin(rowGroup, ByteStrings.EMPTY, stripes(table, intrinsic));
-                    long[] durations = TableWithoutLogs.withRecords(table).numbers(field);
-                    collector.addBounds(durations, owners(table, intrinsic));
-                    collector.end(intrinsic.text(), summary);
-                });
+        FieldNames.TEXTS.forEach((intrinsic, field) -> {
+            StringColumn column = table.strings(field);
+            collector.begin(rowGroup, column.strings(), stripes(table, intrinsic));
+            for (int i = 0, count = owners(table, intrinsic); i < count; i++) {
+                collector.add(i, ValueType.STRING, column.ids()[i]);
+            }
+            fields.add(collector.end(intrinsic.text(), summary));
+        });
+        FieldNames.CODES.forEach((intrinsic, field) -> {
+            long[] codes = table.numbers(field);
+            collector.begin(rowGroup, ByteStrings.EMPTY, stripes(table, intrinsic));
+            for (int i = 0, count = owners(table, intrinsic); i < count; i++) {
+                collector.add(i, ValueType.INT, codes[i]);
+            }
+            fields.add(collector.end(intrinsic.text(), summary));
+        });
+        FieldNames.DURATIONS.forEach((intrinsic, field) -> {
+            collector.begin(rowGroup, ByteStrings.EMPTY, stripes(table, intrinsic));
+            long[] durations = TableWithoutLogs.withRecords(table).numbers(field);
+            collector.addBounds(durations, owners(table, intrinsic));
+            collector.end(intrinsic.text(), summary);
+        });
     }
 
     private OwnerStripes stripes(TraceTable table, Intrinsic intrinsic) {

@@ -110,17 +110,16 @@ class FactsProperties {
 
     private static List<List<Object>> content(TraceFacts rows) {
         return IntStream.range(0, rows.size())
-                .mapToObj(
-                        row ->
-                                List.<Object>of(
-                                        rows.hash(row),
-                                        rows.second(row),
-                                        rows.bin(row),
-                                        rows.spanType(rows.top(row)),
-                                        rows.outcome(row),
-                                        rows.spanCount(row),
-                                        rows.errors(row),
-                                        rows.boundarySpans(row)))
+                .mapToObj(row ->
+                        List.<Object>of(
+                                rows.hash(row),
+                                rows.second(row),
+                                rows.bin(row),
+                                rows.spanType(rows.top(row)),
+                                rows.outcome(row),
+                                rows.spanCount(row),
+                                rows.errors(row),
+                                rows.boundarySpans(row)))
                 .toList();
     }
 

@@ -326,11 +326,10 @@ final class FlatTableProperties {
     private static Set<List<Object>> exemplars(List<Series> series) {
         return series.stream()
                 .flatMap(one -> one.exemplars().stream())
-                .map(
-                        one ->
-                                List.<Object>of(
-                                        one.labels().getFirst().getValue().getStringValue(),
-                                        FlatColumns.second(one.startNanos())))
+                .map(one ->
+                        List.<Object>of(
+                                one.labels().getFirst().getValue().getStringValue(),
+                                FlatColumns.second(one.startNanos())))
                 .collect(Collectors.toCollection(HashSet::new));
     }
 

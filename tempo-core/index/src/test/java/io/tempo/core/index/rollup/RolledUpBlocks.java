@@ -181,12 +181,11 @@ final class RolledUpBlocks {
     private static List<List<Object>> text(
             MetricsPlan plan, PartialSeries series, boolean withExemplars) {
         return plan.finish(series).stream()
-                .map(
-                        one ->
-                                List.of(
-                                        one.labels(),
-                                        Arrays.toString(one.values()),
-                                        withExemplars ? one.exemplars() : List.of()))
+                .map(one ->
+                        List.of(
+                                one.labels(),
+                                Arrays.toString(one.values()),
+                                withExemplars ? one.exemplars() : List.of()))
                 .toList();
     }
 }

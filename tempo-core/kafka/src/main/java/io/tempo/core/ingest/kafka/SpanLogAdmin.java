@@ -216,14 +216,13 @@ public final class SpanLogAdmin implements AutoCloseable {
             KafkaFuture<OffsetAndMetadata> _ =
                     partition
                             .getValue()
-                            .whenComplete(
-                                    (end, failure) -> {
-                                        if (failure == null
-                                                && epoch != null
-                                                && end.leaderEpoch().orElse(epoch) >= epoch) {
-                                            answers.accept(number, end.offset());
-                                        }
-                                    });
+                            .whenComplete((end, failure) -> {
+                                if (failure == null
+                                        && epoch != null
+                                        && end.leaderEpoch().orElse(epoch) >= epoch) {
+                                    answers.accept(number, end.offset());
+                                }
+                            });
         }
         return !collect(asked).isEmpty();
     }
@@ -239,12 +238,9 @@ public final class SpanLogAdmin implements AutoCloseable {
                 admin().listOffsets(asked, new ListOffsetsOptions().timeoutMs(LEADER_MILLIS));
         Map<TopicPartition, KafkaFuture<OffsetAndMetadata>> offsets = new HashMap<>();
         asked.keySet()
-                .forEach(
-                        p ->
-                                offsets.put(
-                                        p,
-                                        answers.partitionResult(p)
-                                                .thenApply(SpanLogAdmin::withEpoch)));
+                .forEach(p ->
+                        offsets.put(
+                                p, answers.partitionResult(p).thenApply(SpanLogAdmin::withEpoch)));
         return offsets;
     }
 
@@ -290,12 +286,11 @@ public final class SpanLogAdmin implements AutoCloseable {
             return Map.of();
         }
         Map<Integer, OffsetAndMetadata> offsets = new HashMap<>();
-        committed.forEach(
-                (partition, offset) -> {
-                    if (offset != null && partition.topic().equals(kafka.topic())) {
-                        offsets.put(partition.partition(), offset);
-                    }
-                });
+        committed.forEach((partition, offset) -> {
+            if (offset != null && partition.topic().equals(kafka.topic())) {
+                offsets.put(partition.partition(), offset);
+            }
+        });
         return offsets;
     }
 

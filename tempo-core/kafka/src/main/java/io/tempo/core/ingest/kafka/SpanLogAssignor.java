@@ -127,11 +127,10 @@ public final class SpanLogAssignor implements ConsumerPartitionAssignor, Configu
                         new Cluster(null, cluster.nodes(), range, Set.of(), Set.of()),
                         new GroupSubscription(members))
                 .groupAssignment()
-                .forEach(
-                        (id, part) ->
-                                all.computeIfAbsent(id, _ -> new Assignment(new ArrayList<>()))
-                                        .partitions()
-                                        .addAll(shifted(part.partitions(), from)));
+                .forEach((id, part) ->
+                        all.computeIfAbsent(id, _ -> new Assignment(new ArrayList<>()))
+                                .partitions()
+                                .addAll(shifted(part.partitions(), from)));
     }
 
     private static Subscription inRange(Subscription member, int from, int to) {

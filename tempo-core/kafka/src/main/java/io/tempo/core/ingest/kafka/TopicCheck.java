@@ -76,12 +76,11 @@ final class TopicCheck {
                         admin.describeCluster()
                                 .nodes()
                                 .thenApply(brokers -> replicationWarning(brokers.size()))
-                                .whenComplete(
-                                        (warning, failure) -> {
-                                            if (failure == null) {
-                                                warning.ifPresent(LOG::warn);
-                                            }
-                                        });
+                                .whenComplete((warning, failure) -> {
+                                    if (failure == null) {
+                                        warning.ifPresent(LOG::warn);
+                                    }
+                                });
             }
         } catch (KafkaException e) {
             checkCleanup(null, e);

@@ -101,10 +101,9 @@ class RepeatedRecordsProperties {
         ConsumerRecord<byte[], byte[]> own = log.get(offset);
         return log.subList(0, offset).stream()
                 .filter(other -> hasHeader(own) && hasHeader(other))
-                .filter(
-                        other ->
-                                Arrays.equals(other.key(), own.key())
-                                        && Arrays.equals(other.value(), own.value()));
+                .filter(other ->
+                        Arrays.equals(other.key(), own.key())
+                                && Arrays.equals(other.value(), own.value()));
     }
 
     @Property(tries = 40)

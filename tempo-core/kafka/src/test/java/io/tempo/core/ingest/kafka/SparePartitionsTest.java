@@ -79,10 +79,8 @@ final class SparePartitionsTest extends SpanSinkKit<SimulatedKafka> {
                             .mapToObj(p -> new TopicPartition(TOPIC, p))
                             .collect(Collectors.toMap(p -> p, _ -> OffsetSpec.latest()));
             assertThat(admin.listOffsets(all).all().get().entrySet())
-                    .filteredOn(
-                            end ->
-                                    end.getValue().offset()
-                                            > (end.getKey().partition() == last ? 1 : 0))
+                    .filteredOn(end ->
+                            end.getValue().offset() > (end.getKey().partition() == last ? 1 : 0))
                     .extracting(end -> end.getKey().partition())
                     .containsExactlyInAnyOrderElementsOf(
                             IntStream.range(0, expected).boxed().toList());
@@ -150,12 +148,8 @@ final class SparePartitionsTest extends SpanSinkKit<SimulatedKafka> {
                     .hasSize(PARTITIONS);
             IntSummaryStatistics inUse =
                     owned.values().stream()
-                            .mapToInt(
-                                    own ->
-                                            (int)
-                                                    own.stream()
-                                                            .filter(p -> p.partition() < used)
-                                                            .count())
+                            .mapToInt(own ->
+                                    (int) own.stream().filter(p -> p.partition() < used).count())
                             .summaryStatistics();
             assertThat(inUse.getMax() - inUse.getMin()).isLessThanOrEqualTo(1);
             for (String member : owned.keySet()) {
@@ -176,14 +170,11 @@ final class SparePartitionsTest extends SpanSinkKit<SimulatedKafka> {
                         .toList();
         Map<String, Subscription> members = new HashMap<>();
         Map<TopicPartition, String> owners = new HashMap<>();
-        owned.forEach(
-                (id, own) -> {
-                    members.put(
-                            id,
-                            new Subscription(
-                                    List.of(TOPIC), null, own, generation, Optional.empty()));
-                    own.forEach(partition -> owners.put(partition, id));
-                });
+        owned.forEach((id, own) -> {
+            members.put(
+                    id, new Subscription(List.of(TOPIC), null, own, generation, Optional.empty()));
+            own.forEach(partition -> owners.put(partition, id));
+        });
 
         Cluster cluster = new Cluster("", List.of(nodes), partitions, Set.of(), Set.of());
         assignor.assign(cluster, new GroupSubscription(members), used)

@@ -85,12 +85,11 @@ final class TopicSettingsTest extends SpanSinkKit<SimulatedKafka> {
     @Test
     void policyAgainstAReplicationFactorLeavesItToTheBrokers() throws Exception {
         broker.brokers(3);
-        broker.topicPolicy(
-                topic -> {
-                    if (topic.replicationFactor() > 0) {
-                        throw new PolicyViolationException("the replication factor is fixed");
-                    }
-                });
+        broker.topicPolicy(topic -> {
+            if (topic.replicationFactor() > 0) {
+                throw new PolicyViolationException("the replication factor is fixed");
+            }
+        });
 
         assertThat(SpanLogTopic.ensure(admin, kafka).replicas()).isOne();
 
@@ -133,12 +132,11 @@ final class TopicSettingsTest extends SpanSinkKit<SimulatedKafka> {
 
     @Test
     void componentsStartWithoutThePermissionToReadSettings() throws Exception {
-        broker.beforeEachCall(
-                (_, method) -> {
-                    if (method.equals("describeConfigs")) {
-                        throw new TopicAuthorizationException("denied");
-                    }
-                });
+        broker.beforeEachCall((_, method) -> {
+            if (method.equals("describeConfigs")) {
+                throw new TopicAuthorizationException("denied");
+            }
+        });
         try (KafkaSpanSink sink = connected(kafka);
                 SpanLogAdmin reader = new SpanLogAdmin(kafka, broker)) {
             push(sink, 1);

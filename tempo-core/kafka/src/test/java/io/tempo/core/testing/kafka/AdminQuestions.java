@@ -57,21 +57,18 @@ final class AdminQuestions {
                     cluster.requireAnswer();
                     return question.get();
                 };
-        cluster.time.locked(
-                () ->
-                        cluster.time.askLater(
-                                whileOpen,
-                                own == null ? answerMillis : own,
-                                (answer, failure) -> {
-                                    if (failure == null) {
-                                        future.complete(answer);
-                                    } else {
-                                        future.completeExceptionally(
-                                                failure instanceof AtOnce
-                                                        ? failure.getCause()
-                                                        : failure);
-                                    }
-                                }));
+        cluster.time.locked(() ->
+                cluster.time.askLater(
+                        whileOpen,
+                        own == null ? answerMillis : own,
+                        (answer, failure) -> {
+                            if (failure == null) {
+                                future.complete(answer);
+                            } else {
+                                future.completeExceptionally(
+                                        failure instanceof AtOnce ? failure.getCause() : failure);
+                            }
+                        }));
         return future;
     }
 }

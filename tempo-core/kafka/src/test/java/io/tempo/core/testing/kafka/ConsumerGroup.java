@@ -304,13 +304,12 @@ final class ConsumerGroup {
     }
 
     private void store(Map<TopicPartition, OffsetAndMetadata> committed) {
-        committed.forEach(
-                (partition, offset) -> {
-                    cluster.topic(partition.topic());
-                    if (offset.metadata().length() > MAX_METADATA_LENGTH) {
-                        throw Errors.OFFSET_METADATA_TOO_LARGE.exception();
-                    }
-                });
+        committed.forEach((partition, offset) -> {
+            cluster.topic(partition.topic());
+            if (offset.metadata().length() > MAX_METADATA_LENGTH) {
+                throw Errors.OFFSET_METADATA_TOO_LARGE.exception();
+            }
+        });
         offsets.putAll(committed);
         committed.keySet().forEach(p -> commitMillis.put(p, cluster.time.millis()));
         cluster.time.changed();

@@ -155,10 +155,9 @@ abstract class FaultContract extends KafkaContract {
 
     private void checkNotFoundByTime() {
         Consumer<byte[], byte[]> consumer = consumer();
-        assertThatThrownBy(
-                        () ->
-                                consumer.offsetsForTimes(
-                                        Map.of(partition(0), T0 + 4_000), Duration.ofSeconds(1)))
+        assertThatThrownBy(() ->
+                        consumer.offsetsForTimes(
+                                Map.of(partition(0), T0 + 4_000), Duration.ofSeconds(1)))
                 .isInstanceOf(TimeoutException.class);
         assertThat(
                         consumer.offsetsForTimes(Map.of(partition(0), T0 + 6_000))

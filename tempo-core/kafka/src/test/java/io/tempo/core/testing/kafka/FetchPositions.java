@@ -118,14 +118,11 @@ final class FetchPositions {
     /** Positions that are known, as they would be committed. */
     Map<TopicPartition, OffsetAndMetadata> consumed() {
         Map<TopicPartition, OffsetAndMetadata> consumed = new LinkedHashMap<>();
-        positions.forEach(
-                (partition, position) -> {
-                    if (position.offset >= 0 && position.reset == null) {
-                        consumed.put(
-                                partition,
-                                new OffsetAndMetadata(position.offset, position.epoch, ""));
-                    }
-                });
+        positions.forEach((partition, position) -> {
+            if (position.offset >= 0 && position.reset == null) {
+                consumed.put(partition, new OffsetAndMetadata(position.offset, position.epoch, ""));
+            }
+        });
         return consumed;
     }
 

@@ -171,13 +171,12 @@ abstract class GroupContract extends KafkaContract {
 
     /** All of them poll in turn, as they would in processes of their own. */
     private static void pollUntil(BooleanSupplier condition, Member... members) {
-        await(
-                () -> {
-                    for (Member member : members) {
-                        member.consumer.poll(STEP);
-                    }
-                    return condition.getAsBoolean();
-                });
+        await(() -> {
+            for (Member member : members) {
+                member.consumer.poll(STEP);
+            }
+            return condition.getAsBoolean();
+        });
     }
 
     private static void pollUntilShared(int each, Member... members) {
@@ -471,11 +470,10 @@ abstract class GroupContract extends KafkaContract {
         assertThat(describe().members())
                 .filteredOn(m -> !m.assignment().topicPartitions().isEmpty())
                 .hasSize(2);
-        await(
-                () -> {
-                    first.consumer.poll(STEP);
-                    return !first.commits(2);
-                });
+        await(() -> {
+            first.consumer.poll(STEP);
+            return !first.commits(2);
+        });
         pollUntilShared(1, first, slow, third);
         pollUntil(() -> first.commits(3), first, slow, third);
     }

@@ -159,11 +159,10 @@ abstract class KafkaContract {
     /** Polls until so many records have come. */
     static List<ConsumerRecord<byte[], byte[]>> read(Consumer<byte[], byte[]> consumer, int count) {
         List<ConsumerRecord<byte[], byte[]>> records = new ArrayList<>();
-        await(
-                () -> {
-                    consumer.poll(Duration.ofMillis(50)).forEach(records::add);
-                    return records.size() >= count;
-                });
+        await(() -> {
+            consumer.poll(Duration.ofMillis(50)).forEach(records::add);
+            return records.size() >= count;
+        });
         assertThat(records).hasSize(count);
         return records;
     }

@@ -263,12 +263,11 @@ abstract class LogContract extends KafkaContract {
         Producer<byte[], byte[]> producer = producer("max.block.ms", 300);
         await(() -> isUnknown(producer));
         AtomicReference<Exception> told = new AtomicReference<>();
-        assertThatThrownBy(
-                        () ->
-                                producer.send(
-                                                new ProducerRecord<>(topic, new byte[1]),
-                                                (_, e) -> told.set(e))
-                                        .get())
+        assertThatThrownBy(() ->
+                        producer.send(
+                                        new ProducerRecord<>(topic, new byte[1]),
+                                        (_, e) -> told.set(e))
+                                .get())
                 .hasCauseInstanceOf(TimeoutException.class);
         assertThat(told.get()).isInstanceOf(TimeoutException.class);
         Consumer<byte[], byte[]> consumer = consumer("default.api.timeout.ms", 300);
@@ -302,13 +301,10 @@ abstract class LogContract extends KafkaContract {
     void aRecordOfALaterTimeIsRefused() throws Exception {
         create(1);
         long later = System.currentTimeMillis() + 2 * 3_600_000;
-        assertThatThrownBy(
-                        () ->
-                                producer()
-                                        .send(
-                                                new ProducerRecord<>(
-                                                        topic, 0, later, null, new byte[1]))
-                                        .get())
+        assertThatThrownBy(() ->
+                        producer()
+                                .send(new ProducerRecord<>(topic, 0, later, null, new byte[1]))
+                                .get())
                 .hasCauseInstanceOf(InvalidTimestampException.class);
     }
 }

@@ -78,10 +78,8 @@ final class Membership {
         this.autoCommit = autoCommit;
         this.cooperative =
                 settings.assignors().stream()
-                        .allMatch(
-                                a ->
-                                        a.supportedProtocols()
-                                                .contains(RebalanceProtocol.COOPERATIVE));
+                        .allMatch(a ->
+                                a.supportedProtocols().contains(RebalanceProtocol.COOPERATIVE));
     }
 
     Set<String> topics() {
@@ -214,18 +212,17 @@ final class Membership {
         Set<TopicPartition> assigned = new HashSet<>(joined.assignment().partitions());
         List<TopicPartition> revoked = new ArrayList<>();
         List<TopicPartition> added = new ArrayList<>(assigned);
-        cluster.time.locked(
-                () -> {
-                    revoked.addAll(positions.assigned());
-                    added.removeAll(revoked);
-                    revoked.removeAll(assigned);
-                    generation = joined.generation();
-                    rejoin = !revoked.isEmpty(); // so that others get them
-                    prepared = false;
-                    sent = false;
-                    sharedOut = joined.leads() ? partitionCounts() : null;
-                    watchPolls();
-                });
+        cluster.time.locked(() -> {
+            revoked.addAll(positions.assigned());
+            added.removeAll(revoked);
+            revoked.removeAll(assigned);
+            generation = joined.generation();
+            rejoin = !revoked.isEmpty(); // so that others get them
+            prepared = false;
+            sent = false;
+            sharedOut = joined.leads() ? partitionCounts() : null;
+            watchPolls();
+        });
         RuntimeException failure =
                 revoked.isEmpty() ? null : call(() -> listener.onPartitionsRevoked(revoked));
         cluster.time.locked(() -> positions.assign(assigned));

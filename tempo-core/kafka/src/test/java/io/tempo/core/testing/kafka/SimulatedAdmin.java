@@ -163,12 +163,10 @@ class SimulatedAdmin implements SimulatedClient {
                         () -> {
                             Map<String, TopicListing> listings = new HashMap<>();
                             cluster.topics()
-                                    .forEach(
-                                            (name, topic) ->
-                                                    listings.put(
-                                                            name,
-                                                            new TopicListing(
-                                                                    name, topic.id(), false)));
+                                    .forEach((name, topic) ->
+                                            listings.put(
+                                                    name,
+                                                    new TopicListing(name, topic.id(), false)));
                             return listings;
                         });
         return AdminResults.make(ListTopicsResult.class, answer);

@@ -91,15 +91,14 @@ final class SimulatedConsumer implements SimulatedClient {
 
     /** Asks the brokers, for at most so long; a {@link #wakeup} ends it. */
     private <T> T ask(Duration most, Supplier<T> question) {
-        return time.locked(
-                () ->
-                        time.ask(
-                                () -> {
-                                    failIfWoken();
-                                    cluster.requireAnswer();
-                                    return question.get();
-                                },
-                                most.toMillis()));
+        return time.locked(() ->
+                time.ask(
+                        () -> {
+                            failIfWoken();
+                            cluster.requireAnswer();
+                            return question.get();
+                        },
+                        most.toMillis()));
     }
 
     private Duration answerTime() {
@@ -114,11 +113,10 @@ final class SimulatedConsumer implements SimulatedClient {
     }
 
     public void wakeup() {
-        time.locked(
-                () -> {
-                    woken = true;
-                    time.changed();
-                });
+        time.locked(() -> {
+            woken = true;
+            time.changed();
+        });
     }
 
     /** There are no connections to measure. */
@@ -420,13 +418,12 @@ final class SimulatedConsumer implements SimulatedClient {
     }
 
     public List<PartitionInfo> partitionsFor(String topic, Duration most) {
-        return time.locked(
-                () -> {
-                    if (cluster.isUp() || !known.containsKey(topic)) {
-                        known.put(topic, ask(most, () -> describe(topic)));
-                    }
-                    return known.get(topic);
-                });
+        return time.locked(() -> {
+            if (cluster.isUp() || !known.containsKey(topic)) {
+                known.put(topic, ask(most, () -> describe(topic)));
+            }
+            return known.get(topic);
+        });
     }
 
     public Map<String, List<PartitionInfo>> listTopics(Duration most) {
@@ -495,10 +492,9 @@ final class SimulatedConsumer implements SimulatedClient {
     }
 
     public void close(CloseOptions options) {
-        time.locked(
-                () -> {
-                    closing = true; // the listener may commit
-                });
+        time.locked(() -> {
+            closing = true; // the listener may commit
+        });
         runCommitCallbacks();
         leave(
                 switch (options.groupMembershipOperation()) {

@@ -70,14 +70,13 @@ final class SimulatedGroupAdmin extends SimulatedAdmin {
                         () -> {
                             List<GroupListing> listings = new ArrayList<>();
                             cluster.groups()
-                                    .forEach(
-                                            (name, group) ->
-                                                    listings.add(
-                                                            new GroupListing(
-                                                                    name,
-                                                                    Optional.of(GroupType.CLASSIC),
-                                                                    "consumer",
-                                                                    Optional.of(group.state()))));
+                                    .forEach((name, group) ->
+                                            listings.add(
+                                                    new GroupListing(
+                                                            name,
+                                                            Optional.of(GroupType.CLASSIC),
+                                                            "consumer",
+                                                            Optional.of(group.state()))));
                             return listings;
                         });
         return AdminResults.make(ListGroupsResult.class, answer);
@@ -151,11 +150,10 @@ final class SimulatedGroupAdmin extends SimulatedAdmin {
             ListConsumerGroupOffsetsOptions options) {
         Map<CoordinatorKey, KafkaFuture<Map<TopicPartition, OffsetAndMetadata>>> answers =
                 new HashMap<>();
-        groups.forEach(
-                (name, wanted) ->
-                        answers.put(
-                                CoordinatorKey.byGroupId(name),
-                                one(options, () -> offsets(name, wanted.topicPartitions()))));
+        groups.forEach((name, wanted) ->
+                answers.put(
+                        CoordinatorKey.byGroupId(name),
+                        one(options, () -> offsets(name, wanted.topicPartitions()))));
         return AdminResults.make(ListConsumerGroupOffsetsResult.class, answers);
     }
 
@@ -181,9 +179,8 @@ final class SimulatedGroupAdmin extends SimulatedAdmin {
                         options,
                         () -> {
                             Map<TopicPartition, Errors> errors = new HashMap<>();
-                            offsets.forEach(
-                                    (partition, offset) ->
-                                            errors.put(partition, commit(name, partition, offset)));
+                            offsets.forEach((partition, offset) ->
+                                    errors.put(partition, commit(name, partition, offset)));
                             return errors;
                         });
         return AdminResults.make(AlterConsumerGroupOffsetsResult.class, answer);
@@ -225,10 +222,8 @@ final class SimulatedGroupAdmin extends SimulatedAdmin {
         cluster.acls.removeAll(deleted);
         List<DeleteAclsResult.FilterResult> results =
                 deleted.stream()
-                        .map(
-                                acl ->
-                                        AdminResults.make(
-                                                DeleteAclsResult.FilterResult.class, acl, null))
+                        .map(acl ->
+                                AdminResults.make(DeleteAclsResult.FilterResult.class, acl, null))
                         .toList();
         return AdminResults.make(DeleteAclsResult.FilterResults.class, results);
     }

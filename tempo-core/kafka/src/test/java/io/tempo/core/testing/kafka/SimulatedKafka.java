@@ -173,22 +173,20 @@ public final class SimulatedKafka implements KafkaClients, KafkaServer {
      * @param partition as {@code topic-0}
      */
     public void damage(String partition, BatchDamage damage, long... offsets) {
-        time.locked(
-                () -> {
-                    cluster.stop();
-                    damageStopped(partition, damage, offsets);
-                    cluster.start();
-                });
+        time.locked(() -> {
+            cluster.stop();
+            damageStopped(partition, damage, offsets);
+            cluster.start();
+        });
     }
 
     /** The same while the brokers are away. */
     public void damageStopped(String partition, BatchDamage damage, long... offsets) {
-        time.locked(
-                () -> {
-                    for (long offset : offsets) {
-                        log(partition).damage(damage, offset);
-                    }
-                });
+        time.locked(() -> {
+            for (long offset : offsets) {
+                log(partition).damage(damage, offset);
+            }
+        });
     }
 
     /**
@@ -202,17 +200,13 @@ public final class SimulatedKafka implements KafkaClients, KafkaServer {
 
     /** Writes a topic and its commits to disk, for {@link #losePower}. */
     public Flushed flush(String topic) {
-        return time.locked(
-                () -> {
-                    Map<String, Map<TopicPartition, OffsetAndMetadata>> commits = new HashMap<>();
-                    cluster.groups()
-                            .forEach((id, group) -> commits.put(id, Map.copyOf(group.offsets())));
-                    List<Long> ends =
-                            cluster.topic(topic).partitions().stream()
-                                    .map(PartitionLog::end)
-                                    .toList();
-                    return new Flushed(topic, ends, commits);
-                });
+        return time.locked(() -> {
+            Map<String, Map<TopicPartition, OffsetAndMetadata>> commits = new HashMap<>();
+            cluster.groups().forEach((id, group) -> commits.put(id, Map.copyOf(group.offsets())));
+            List<Long> ends =
+                    cluster.topic(topic).partitions().stream().map(PartitionLog::end).toList();
+            return new Flushed(topic, ends, commits);
+        });
     }
 
     /**
@@ -221,36 +215,32 @@ public final class SimulatedKafka implements KafkaClients, KafkaServer {
      * @param losesCommits whether the later commits are lost too
      */
     public void losePower(Flushed flushed, boolean losesCommits) {
-        time.locked(
-                () -> {
-                    cluster.stop();
-                    for (int p = 0; p < flushed.ends().size(); p++) {
-                        PartitionLog log = cluster.log(flushed.topic(), p);
-                        if (flushed.ends().get(p) < log.end()) {
-                            log.truncate(flushed.ends().get(p));
-                        }
-                    }
-                    cluster.start();
-                    if (losesCommits) {
-                        cluster.groups()
-                                .forEach(
-                                        (id, group) ->
-                                                group.restore(
-                                                        flushed.topic(),
-                                                        flushed.commits()
-                                                                .getOrDefault(id, Map.of())));
-                    }
-                });
+        time.locked(() -> {
+            cluster.stop();
+            for (int p = 0; p < flushed.ends().size(); p++) {
+                PartitionLog log = cluster.log(flushed.topic(), p);
+                if (flushed.ends().get(p) < log.end()) {
+                    log.truncate(flushed.ends().get(p));
+                }
+            }
+            cluster.start();
+            if (losesCommits) {
+                cluster.groups()
+                        .forEach((id, group) ->
+                                group.restore(
+                                        flushed.topic(),
+                                        flushed.commits().getOrDefault(id, Map.of())));
+            }
+        });
     }
 
     /** Another broker leads a partition that has all its batches whole. */
     public void heal(String partition) {
-        time.locked(
-                () -> {
-                    log(partition).heal();
-                    log(partition).elect();
-                    time.changed();
-                });
+        time.locked(() -> {
+            log(partition).heal();
+            log(partition).elect();
+            time.changed();
+        });
     }
 
     /**
@@ -276,12 +266,11 @@ public final class SimulatedKafka implements KafkaClients, KafkaServer {
 
     /** A policy of the brokers refuses topics that are made with this setting. */
     public void forbidTopicSetting(String name) {
-        topicPolicy(
-                topic -> {
-                    if (topic.configs() != null && topic.configs().containsKey(name)) {
-                        throw new PolicyViolationException("%s may not be set".formatted(name));
-                    }
-                });
+        topicPolicy(topic -> {
+            if (topic.configs() != null && topic.configs().containsKey(name)) {
+                throw new PolicyViolationException("%s may not be set".formatted(name));
+            }
+        });
     }
 
     /** Adds a policy of the brokers, which throws to refuse a new topic. */
@@ -301,24 +290,22 @@ public final class SimulatedKafka implements KafkaClients, KafkaServer {
 
     /** Removes the leaders of partitions, so that requests for them get no answer. */
     public void loseLeaders(String topic, int... partitions) {
-        time.locked(
-                () -> {
-                    for (int p : partitions) {
-                        log(topic + "-" + p).loseLeader();
-                    }
-                    time.changed();
-                });
+        time.locked(() -> {
+            for (int p : partitions) {
+                log(topic + "-" + p).loseLeader();
+            }
+            time.changed();
+        });
     }
 
     /** All partitions of a topic have leaders again. */
     public void electLeaders(String topic) {
-        time.locked(
-                () -> {
-                    cluster.topic(topic).partitions().stream()
-                            .filter(log -> !log.isLed())
-                            .forEach(PartitionLog::elect);
-                    time.changed();
-                });
+        time.locked(() -> {
+            cluster.topic(topic).partitions().stream()
+                    .filter(log -> !log.isLed())
+                    .forEach(PartitionLog::elect);
+            time.changed();
+        });
     }
 
     private PartitionLog log(String partition) {

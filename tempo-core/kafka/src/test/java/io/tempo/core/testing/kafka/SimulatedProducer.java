@@ -84,15 +84,14 @@ final class SimulatedProducer implements SimulatedClient {
     }
 
     public List<PartitionInfo> partitionsFor(String topic) {
-        return time.locked(
-                () -> {
-                    if (cluster.isUp() && cluster.topics().containsKey(topic)) {
-                        known.put(topic, cluster.topic(topic).describe(cluster.node));
-                    } else if (!known.containsKey(topic)) {
-                        known.put(topic, askFor(topic));
-                    }
-                    return known.get(topic);
-                });
+        return time.locked(() -> {
+            if (cluster.isUp() && cluster.topics().containsKey(topic)) {
+                known.put(topic, cluster.topic(topic).describe(cluster.node));
+            } else if (!known.containsKey(topic)) {
+                known.put(topic, askFor(topic));
+            }
+            return known.get(topic);
+        });
     }
 
     private List<PartitionInfo> askFor(String topic) {
@@ -153,22 +152,21 @@ final class SimulatedProducer implements SimulatedClient {
             ProducerRecord<byte[], byte[]> record,
             int bytes,
             Acknowledgement acknowledgement) {
-        time.locked(
-                () -> {
-                    ProducerBatch batch = lingering.get(partition);
-                    if (batch != null && batch.bytes() + bytes > batchBytes) {
-                        send(batch);
-                        batch = null;
-                    }
-                    if (batch == null) {
-                        batch = new ProducerBatch(partition);
-                        linger(batch);
-                    }
-                    batch.add(record, bytes, time.millis(), acknowledgement);
-                    if (lingerMillis < LEAST_LINGER_MILLIS || batch.bytes() >= batchBytes) {
-                        send(batch);
-                    }
-                });
+        time.locked(() -> {
+            ProducerBatch batch = lingering.get(partition);
+            if (batch != null && batch.bytes() + bytes > batchBytes) {
+                send(batch);
+                batch = null;
+            }
+            if (batch == null) {
+                batch = new ProducerBatch(partition);
+                linger(batch);
+            }
+            batch.add(record, bytes, time.millis(), acknowledgement);
+            if (lingerMillis < LEAST_LINGER_MILLIS || batch.bytes() >= batchBytes) {
+                send(batch);
+            }
+        });
     }
 
     private void linger(ProducerBatch batch) {
@@ -192,11 +190,10 @@ final class SimulatedProducer implements SimulatedClient {
                 deliveryMillis,
                 (first, failure) -> {
                     batch.answer(first, failure);
-                    time.locked(
-                            () -> {
-                                unanswered--;
-                                time.changed();
-                            });
+                    time.locked(() -> {
+                        unanswered--;
+                        time.changed();
+                    });
                 });
     }
 
@@ -252,10 +249,9 @@ final class SimulatedProducer implements SimulatedClient {
     /** Records that are not acknowledged by then fail. */
     public void close(Duration most) {
         awaitAnswers(most.toMillis());
-        time.locked(
-                () -> {
-                    given = true;
-                    time.changed();
-                });
+        time.locked(() -> {
+            given = true;
+            time.changed();
+        });
     }
 }

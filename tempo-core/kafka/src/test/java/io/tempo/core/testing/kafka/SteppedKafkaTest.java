@@ -125,13 +125,12 @@ class SteppedKafkaTest {
         List<String> happened = new ArrayList<>();
         Set<Integer> read = new TreeSet<>();
         Map<String, Consumer<byte[], byte[]>> members = new HashMap<>();
-        kafka.beforeEachCall(
-                (client, method) -> {
-                    if (happened.size() < 500 && random.nextInt(20) == 0) {
-                        happened.add(client + " crashes before " + method);
-                        throw new Crash();
-                    }
-                });
+        kafka.beforeEachCall((client, method) -> {
+            if (happened.size() < 500 && random.nextInt(20) == 0) {
+                happened.add(client + " crashes before " + method);
+                throw new Crash();
+            }
+        });
         while (read.size() < 40) {
             String name = "member " + random.nextInt(3);
             try {

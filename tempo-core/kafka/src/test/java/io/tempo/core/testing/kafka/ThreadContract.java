@@ -26,27 +26,25 @@ abstract class ThreadContract extends KafkaContract {
         AtomicReference<Throwable> polled = new AtomicReference<>();
         Thread poller =
                 Thread.ofVirtual()
-                        .start(
-                                () -> {
-                                    while (polled.get() == null) {
-                                        try {
-                                            consumer.poll(Duration.ofSeconds(60));
-                                        } catch (WakeupException e) {
-                                            polled.set(e);
-                                        } catch (ConcurrentModificationException e) {
-                                            // The other thread was first.
-                                        }
-                                    }
-                                });
-        await(
-                () -> {
-                    try {
-                        consumer.paused();
-                        return false;
-                    } catch (ConcurrentModificationException e) {
-                        return true;
-                    }
-                });
+                        .start(() -> {
+                            while (polled.get() == null) {
+                                try {
+                                    consumer.poll(Duration.ofSeconds(60));
+                                } catch (WakeupException e) {
+                                    polled.set(e);
+                                } catch (ConcurrentModificationException e) {
+                                    // The other thread was first.
+                                }
+                            }
+                        });
+        await(() -> {
+            try {
+                consumer.paused();
+                return false;
+            } catch (ConcurrentModificationException e) {
+                return true;
+            }
+        });
         consumer.wakeup();
         poller.join();
         assertThat(polled.get()).isInstanceOf(WakeupException.class);

@@ -75,11 +75,10 @@ final class ThreadedTimeline extends Timeline {
     @Override
     @SuppressWarnings("NonAtomicVolatileUpdate") // with the lock held
     void advance(Duration by) {
-        locked(
-                () -> {
-                    skippedMillis += by.toMillis();
-                    changed();
-                });
+        locked(() -> {
+            skippedMillis += by.toMillis();
+            changed();
+        });
     }
 
     @Override
@@ -89,10 +88,9 @@ final class ThreadedTimeline extends Timeline {
 
     @Override
     public void close() {
-        locked(
-                () -> {
-                    closed = true;
-                    changed();
-                });
+        locked(() -> {
+            closed = true;
+            changed();
+        });
     }
 }

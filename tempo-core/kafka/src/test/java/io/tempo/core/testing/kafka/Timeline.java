@@ -107,11 +107,10 @@ abstract class Timeline implements AutoCloseable {
     }
 
     void locked(Runnable action) {
-        locked(
-                () -> {
-                    action.run();
-                    return null;
-                });
+        locked(() -> {
+            action.run();
+            return null;
+        });
     }
 
     private void runCallbacks() {

@@ -145,15 +145,14 @@ final class PeerLink {
         if (closed) {
             return;
         }
-        ping().whenComplete(
-                        (runs, failure) -> {
-                            if (failure == null && runs) {
-                                problem.set(null);
-                                LOG.info("{} is reachable again", member);
-                            } else {
-                                pingLater();
-                            }
-                        });
+        ping().whenComplete((runs, failure) -> {
+            if (failure == null && runs) {
+                problem.set(null);
+                LOG.info("{} is reachable again", member);
+            } else {
+                pingLater();
+            }
+        });
     }
 
     /** See {@link io.tempo.core.peers.PeerCalls#ping}. A failure marks the member unreachable. */
@@ -252,11 +251,10 @@ final class PeerLink {
         if (Math.min(now - sinceNanos, now - last) >= patience.toNanos() / 2
                 && storeCheckedNanos.compareAndSet(last, now)) {
             refresh(patience)
-                    .exceptionally(
-                            _ -> {
-                                avoidedUntilNanos = System.nanoTime() + AVOIDED.toNanos();
-                                return null;
-                            });
+                    .exceptionally(_ -> {
+                        avoidedUntilNanos = System.nanoTime() + AVOIDED.toNanos();
+                        return null;
+                    });
         }
         return canReadStore();
     }

@@ -46,20 +46,18 @@ final class PeerPushes {
         }
         parts.forEach(part -> request.addParts(part.request()));
         link.watch(link.call(DEADLINE, stub -> stub.pushParts(request.build())))
-                .thenAccept(
-                        reply -> {
-                            link.answered(reply.getIncarnation());
-                            for (int i = 0; i < parts.size(); i++) {
-                                PushOutcome outcome = PushCodec.decode(member, reply.getReplies(i));
-                                parts.get(i).outcome().complete(outcome);
-                            }
-                        })
-                .exceptionally(
-                        failure -> {
-                            PushOutcome outcome = failed(failure);
-                            parts.forEach(part -> part.outcome().complete(outcome));
-                            return null;
-                        });
+                .thenAccept(reply -> {
+                    link.answered(reply.getIncarnation());
+                    for (int i = 0; i < parts.size(); i++) {
+                        PushOutcome outcome = PushCodec.decode(member, reply.getReplies(i));
+                        parts.get(i).outcome().complete(outcome);
+                    }
+                })
+                .exceptionally(failure -> {
+                    PushOutcome outcome = failed(failure);
+                    parts.forEach(part -> part.outcome().complete(outcome));
+                    return null;
+                });
     }
 
     private PushOutcome failed(Throwable failure) {

@@ -66,12 +66,11 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
                         .maxRequestMessageLength(Math.clamp(bodies.limit(), 1, Integer.MAX_VALUE))
                         .build(),
                 service ->
-                        service.decorate(
-                                (next, ctx, request) -> {
-                                    // Callers cancel calls that they have given up.
-                                    ctx.setShouldReportUnloggedExceptions(false);
-                                    return next.serve(ctx, request);
-                                }),
+                        service.decorate((next, ctx, request) -> {
+                            // Callers cancel calls that they have given up.
+                            ctx.setShouldReportUnloggedExceptions(false);
+                            return next.serve(ctx, request);
+                        }),
                 OwnLengthLimit::new,
                 Access.INTERNAL);
     }
@@ -155,14 +154,13 @@ public final class PeerServer extends PeersGrpc.PeersImplBase {
     }
 
     private static <T> void answer(StreamObserver<T> caller, Callable<T> work) {
-        Thread.startVirtualThread(
-                () -> {
-                    try {
-                        respond(caller, work);
-                    } catch (RuntimeException cancelled) {
-                        LOG.debug("the calling instance did not wait for the reply", cancelled);
-                    }
-                });
+        Thread.startVirtualThread(() -> {
+            try {
+                respond(caller, work);
+            } catch (RuntimeException cancelled) {
+                LOG.debug("the calling instance did not wait for the reply", cancelled);
+            }
+        });
     }
 
     private static <T> void respond(StreamObserver<T> caller, Callable<T> work) {

@@ -81,13 +81,12 @@ public final class OverridesApi {
     }
 
     private static HttpService service(Access access, Endpoint endpoint) {
-        return access.apply(
-                (ctx, request) ->
-                        HttpResponse.of(
-                                request.aggregate()
-                                        .thenApplyAsync(
-                                                whole -> answer(endpoint, ctx, whole.content()),
-                                                ctx.blockingTaskExecutor())));
+        return access.apply((ctx, request) ->
+                HttpResponse.of(
+                        request.aggregate()
+                                .thenApplyAsync(
+                                        whole -> answer(endpoint, ctx, whole.content()),
+                                        ctx.blockingTaskExecutor())));
     }
 
     private static HttpResponse answer(

@@ -81,10 +81,9 @@ public final class OverridesStore implements AutoCloseable {
                 String key = object.key().substring(folder.length());
                 if (key.endsWith(NAME)) {
                     tenant(key.substring(0, key.length() - NAME.length()))
-                            .ifPresent(
-                                    tenant ->
-                                            tenants.computeIfAbsent(tenant, _ -> new ArrayList<>())
-                                                    .add(object));
+                            .ifPresent(tenant ->
+                                    tenants.computeIfAbsent(tenant, _ -> new ArrayList<>())
+                                            .add(object));
                 }
             }
         }

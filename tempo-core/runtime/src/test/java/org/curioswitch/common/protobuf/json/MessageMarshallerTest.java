@@ -59,10 +59,8 @@ final class MessageMarshallerTest {
 
     @Test
     void aTextThatEndsTooEarlyIsRefusedWithThePlace() {
-        assertThatThrownBy(
-                        () ->
-                                builder.build()
-                                        .mergeValue(in("{\"message\": 1"), Status.newBuilder()))
+        assertThatThrownBy(() ->
+                        builder.build().mergeValue(in("{\"message\": 1"), Status.newBuilder()))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("ends early")
                 .hasMessageContaining("line 1");

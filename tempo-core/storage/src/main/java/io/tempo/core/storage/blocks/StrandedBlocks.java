@@ -26,10 +26,8 @@ public final class StrandedBlocks {
     public StrandedBlocks(TenantListing listing) {
         linked = listing.having(BlockStore.SUCCESSOR);
         withoutMeta = listing.havingWithout(BlockStore.META_COPY, BlockStore.META);
-        withoutMeta.removeIf(
-                id ->
-                        !listing.has(id, BlockStore.DATA)
-                                || listing.has(id, BlockStore.COMPACTED_META));
+        withoutMeta.removeIf(id ->
+                !listing.has(id, BlockStore.DATA) || listing.has(id, BlockStore.COMPACTED_META));
         mayBeEmptied = listing.havingWithout(BlockStore.RESTORED, BlockStore.DATA);
         mayBeEmptied.removeIf(id -> !listing.has(id, BlockStore.META));
     }

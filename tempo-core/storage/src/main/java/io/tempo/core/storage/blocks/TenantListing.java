@@ -124,15 +124,14 @@ public final class TenantListing {
     BlockStore.BlockIds ids() {
         Set<UUID> live = new TreeSet<>(TenantListing::compareAsKeys);
         Map<UUID, Instant> compacted = new TreeMap<>(TenantListing::compareAsKeys);
-        folders.forEach(
-                (id, folder) -> {
-                    if (folder.metaModified != null) {
-                        live.add(id);
-                    }
-                    if (folder.compactedModified != null) {
-                        compacted.put(id, folder.compactedModified);
-                    }
-                });
+        folders.forEach((id, folder) -> {
+            if (folder.metaModified != null) {
+                live.add(id);
+            }
+            if (folder.compactedModified != null) {
+                compacted.put(id, folder.compactedModified);
+            }
+        });
         return new BlockStore.BlockIds(live, compacted);
     }
 
@@ -145,12 +144,11 @@ public final class TenantListing {
 
     private Set<UUID> where(Predicate<Folder> wanted) {
         Set<UUID> found = new HashSet<>();
-        folders.forEach(
-                (id, folder) -> {
-                    if (wanted.test(folder)) {
-                        found.add(id);
-                    }
-                });
+        folders.forEach((id, folder) -> {
+            if (wanted.test(folder)) {
+                found.add(id);
+            }
+        });
         return found;
     }
 }

@@ -314,16 +314,15 @@ class BlockMergerProperties {
             TraceTable table = reader.table(g);
             checkTree(table);
             TableContents.of(table)
-                    .forEach(
-                            (id, texts) -> {
-                                List<String> sorted = new ArrayList<>();
-                                for (String text : texts.subList(1, texts.size())) {
-                                    sorted.add(PLACE_IN_TREE.matcher(text).replaceAll(""));
-                                }
-                                sorted.sort(null);
-                                sorted.addFirst(trace(texts));
-                                assertThat(contents.put(id, sorted)).isNull();
-                            });
+                    .forEach((id, texts) -> {
+                        List<String> sorted = new ArrayList<>();
+                        for (String text : texts.subList(1, texts.size())) {
+                            sorted.add(PLACE_IN_TREE.matcher(text).replaceAll(""));
+                        }
+                        sorted.sort(null);
+                        sorted.addFirst(trace(texts));
+                        assertThat(contents.put(id, sorted)).isNull();
+                    });
         }
         return contents;
     }

@@ -101,13 +101,12 @@ final class TenantPollTest {
     /** Polls twice, since only a second poll deletes. Each fails to write or delete the index. */
     private void pollWithFailingIndexWrites(TenantPoll poll) throws IOException {
         for (int i = 0; i < 2; i++) {
-            objects.failWhen(
-                    (operation, key) -> {
-                        if (key.startsWith("a/index.")) {
-                            objects.heal();
-                            throw new IOException("no answer for " + key);
-                        }
-                    });
+            objects.failWhen((operation, key) -> {
+                if (key.startsWith("a/index.")) {
+                    objects.heal();
+                    throw new IOException("no answer for " + key);
+                }
+            });
             poll.poll(TENANT, true);
         }
     }
@@ -249,13 +248,12 @@ final class TenantPollTest {
         publish(1, block);
         store.markCompacted(TENANT, block.blockId());
         store.publish(block);
-        objects.failWhen(
-                (operation, _) -> {
-                    if (operation.equals("get")) {
-                        objects.heal();
-                        objects.delete(BlockStore.key(TENANT, block.blockId(), BlockStore.META));
-                    }
-                });
+        objects.failWhen((operation, _) -> {
+            if (operation.equals("get")) {
+                objects.heal();
+                objects.delete(BlockStore.key(TENANT, block.blockId(), BlockStore.META));
+            }
+        });
 
         assertThat(listed().compacted()).hasSize(1);
     }

@@ -199,10 +199,9 @@ class SharedStateTest {
     @Test
     void aStoreThatFailsForAWhileEndsNoLease() throws IOException {
         one.turn();
-        bucket.failWhen(
-                (operation, key) -> {
-                    throw new IOException("down");
-                });
+        bucket.failWhen((operation, key) -> {
+            throw new IOException("down");
+        });
         for (int i = 0; i < 10; i++) {
             pass(TURN);
             assertThatThrownBy(one::turn).hasMessage("down");
@@ -248,13 +247,12 @@ class SharedStateTest {
     void withoutConditionalWritesOneOfTwoThatWriteAtTheSameTimeGetsTheLease() throws IOException {
         bucket.overlookConditions();
         AtomicBoolean met = new AtomicBoolean();
-        bucket.failWhen(
-                (operation, key) -> {
-                    boolean write = operation.equals("put") && key.equals("state.json");
-                    if (write && !met.getAndSet(true)) {
-                        two.turn(); // between the look and the write of the other
-                    }
-                });
+        bucket.failWhen((operation, key) -> {
+            boolean write = operation.equals("put") && key.equals("state.json");
+            if (write && !met.getAndSet(true)) {
+                two.turn(); // between the look and the write of the other
+            }
+        });
         one.turn();
         assertThat(met).isTrue();
         for (int i = 0; i < 6; i++) {

@@ -35,10 +35,9 @@ class PinStoreTest {
     }
 
     private void failAllRequests() {
-        objects.failWhen(
-                (operation, key) -> {
-                    throw new IOException("cannot " + operation + " " + key);
-                });
+        objects.failWhen((operation, key) -> {
+            throw new IOException("cannot " + operation + " " + key);
+        });
     }
 
     @Test

@@ -72,10 +72,8 @@ public final class ChangedQueries {
                 && (!onlyFilters
                         || !shared.stream().allMatch(ChangedQueries::isPlain)
                         || all.stream()
-                                .anyMatch(
-                                        one ->
-                                                one instanceof Field
-                                                        || one instanceof UnaryOperation));
+                                .anyMatch(one ->
+                                        one instanceof Field || one instanceof UnaryOperation));
     }
 
     private static boolean isPlain(FieldExpression condition) {

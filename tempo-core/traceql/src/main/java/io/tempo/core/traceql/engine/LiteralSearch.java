@@ -65,13 +65,12 @@ public final class LiteralSearch {
                             .filter(column -> !(column instanceof NumberField))
                             .toList();
             return word.probe()
-                    .map(
-                            probe ->
-                                    new LiteralSearch(
-                                            texts,
-                                            probe,
-                                            word.source().length(),
-                                            Optional.of(word).filter(SearchWords::hasIds)));
+                    .map(probe ->
+                            new LiteralSearch(
+                                    texts,
+                                    probe,
+                                    word.source().length(),
+                                    Optional.of(word).filter(SearchWords::hasIds)));
         }
         if (condition
                 instanceof
@@ -81,13 +80,9 @@ public final class LiteralSearch {
                         Literal(Static.StringValue(String text), _),
                         _)) {
             return probeOf(operator, field, text)
-                    .map(
-                            probe ->
-                                    new LiteralSearch(
-                                            PlanColumns.of(field),
-                                            probe,
-                                            text.length(),
-                                            Optional.empty()));
+                    .map(probe ->
+                            new LiteralSearch(
+                                    PlanColumns.of(field), probe, text.length(), Optional.empty()));
         }
         return Optional.empty();
     }

@@ -80,14 +80,13 @@ interface MatchedParts {
             return switch (stage) {
                 case SpansetFilter(FieldExpression filter, Position _) ->
                         ofExpression(filter)
-                                .map(
-                                        parts ->
-                                                passed
-                                                        ? parts
-                                                        : new IfTrue(
-                                                                context,
-                                                                () -> binder().bind(filter),
-                                                                parts));
+                                .map(parts ->
+                                        passed
+                                                ? parts
+                                                : new IfTrue(
+                                                        context,
+                                                        () -> binder().bind(filter),
+                                                        parts));
                 case SpansetOperation both
                         when both.operator().isStructural()
                                 && both.operator().form() != SpansetOperator.Form.UNION ->

@@ -190,18 +190,14 @@ public final class FlatComparison {
         columns.add(TraceTable.NumberField.SPAN_START);
         columns.addAll(ComparedRun.selectionColumns(function));
         ComparedRun.columns(function).stream()
-                .flatMap(
-                        column ->
-                                column instanceof TableColumn.AllAttributes(AttributeScope scope)
-                                        ? rowGroup
-                                                .attributeKeys(
-                                                        scope, _ -> true, MAX_KEYS_READ_AHEAD)
-                                                .stream()
-                                                .<TableColumn>map(
-                                                        key ->
-                                                                new TableColumn.Attribute(
-                                                                        scope, key, true))
-                                        : Stream.of(column))
+                .flatMap(column ->
+                        column instanceof TableColumn.AllAttributes(AttributeScope scope)
+                                ? rowGroup
+                                        .attributeKeys(scope, _ -> true, MAX_KEYS_READ_AHEAD)
+                                        .stream()
+                                        .<TableColumn>map(
+                                                key -> new TableColumn.Attribute(scope, key, true))
+                                : Stream.of(column))
                 .filter(isFlat.negate())
                 .forEach(columns::add);
         return columns;

@@ -133,13 +133,12 @@ public final class TraceOperations {
     /** All calls that are repeated, those that take most time first. */
     public List<Repeat> repeats() {
         List<Repeat> repeats = new ArrayList<>();
-        byOperation.forEach(
-                (key, some) -> {
-                    List<NamedSpan> calls = some.stream().filter(NamedSpan::isCall).toList();
-                    if (calls.size() >= MIN_REPEATS) {
-                        repeats.add(new Repeat(key.service(), key.name(), calls, covered(calls)));
-                    }
-                });
+        byOperation.forEach((key, some) -> {
+            List<NamedSpan> calls = some.stream().filter(NamedSpan::isCall).toList();
+            if (calls.size() >= MIN_REPEATS) {
+                repeats.add(new Repeat(key.service(), key.name(), calls, covered(calls)));
+            }
+        });
         repeats.sort(Comparator.comparingLong(Repeat::nanos).reversed());
         return repeats;
     }

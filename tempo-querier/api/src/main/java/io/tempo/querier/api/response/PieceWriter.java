@@ -36,18 +36,17 @@ public final class PieceWriter {
         response.write(headers);
         Thread.ofVirtual()
                 .name("pieces")
-                .start(
-                        () -> {
-                            try {
-                                content.accept(new PieceWriter(response));
-                                response.close();
-                            } catch (CompletionException gone) {
-                                response.close(gone.getCause());
-                            } catch (RuntimeException | Error e) {
-                                response.close(e);
-                                throw e;
-                            }
-                        });
+                .start(() -> {
+                    try {
+                        content.accept(new PieceWriter(response));
+                        response.close();
+                    } catch (CompletionException gone) {
+                        response.close(gone.getCause());
+                    } catch (RuntimeException | Error e) {
+                        response.close(e);
+                        throw e;
+                    }
+                });
         return response;
     }
 

@@ -62,10 +62,8 @@ final class ColonFilters {
         boolean isUnknown =
                 !key.equals("span.kind")
                         && TypedComparison.parseField(key)
-                                .filter(
-                                        field ->
-                                                field instanceof Attribute named
-                                                        && !known.has(named))
+                                .filter(field ->
+                                        field instanceof Attribute named && !known.has(named))
                                 .isPresent();
         return !isUnknown && new TypedComparison(key, "=", value).condition(known).isPresent();
     }

@@ -49,12 +49,11 @@ public final class KnownAttributes {
 
     /** Takes the keys of each scope. */
     public KnownAttributes(Map<Scope, ? extends Collection<String>> keys) {
-        keys.forEach(
-                (scope, names) -> {
-                    for (String name : names) {
-                        scopesByKey.computeIfAbsent(name, _ -> new TreeSet<>()).add(scope);
-                    }
-                });
+        keys.forEach((scope, names) -> {
+            for (String name : names) {
+                scopesByKey.computeIfAbsent(name, _ -> new TreeSet<>()).add(scope);
+            }
+        });
     }
 
     boolean isEmpty() {

@@ -148,20 +148,17 @@ final class TypedTextTest {
             Stream<BigDecimal> numbers =
                     IntStream.rangeClosed(-1100, 1100)
                             .boxed()
-                            .flatMap(
-                                    n ->
-                                            Stream.of(0, 1, 2)
-                                                    .map(scale -> BigDecimal.valueOf(n, scale)));
+                            .flatMap(n ->
+                                    Stream.of(0, 1, 2).map(scale -> BigDecimal.valueOf(n, scale)));
             Predicate<BigDecimal> isInRange =
                     number -> {
                         int order = number.compareTo(new BigDecimal(limit));
                         return operator.contains(order == 0 ? "=" : order < 0 ? "<" : ">");
                     };
             assertThat(
-                            numbers.filter(
-                                    n ->
-                                            texts.matcher(n.toPlainString()).matches()
-                                                    != isInRange.test(n)))
+                            numbers.filter(n ->
+                                    texts.matcher(n.toPlainString()).matches()
+                                            != isInRange.test(n)))
                     .as(operator)
                     .isEmpty();
         }

@@ -135,11 +135,10 @@ public final class IncidentAlerts implements AutoCloseable {
         // Pause even if searching all tenants took longer than the interval, so that other queries
         // get a turn.
         Duration pause = interval.dividedBy(6);
-        polling.start(
-                () -> {
-                    Duration rest = lastRound == null ? interval : interval.minus(lastRound.length);
-                    return rest.compareTo(pause) > 0 ? rest : pause;
-                });
+        polling.start(() -> {
+            Duration rest = lastRound == null ? interval : interval.minus(lastRound.length);
+            return rest.compareTo(pause) > 0 ? rest : pause;
+        });
         // Each round wakes the deliveries. Their own interval renews the alerts when it is slow.
         deliveries.forEach(one -> one.task().start(interval.plus(pause)));
     }

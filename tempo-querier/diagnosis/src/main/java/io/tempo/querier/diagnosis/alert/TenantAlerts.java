@@ -180,14 +180,11 @@ final class TenantAlerts {
             Alert.Labels labels, Instant startsAt, Poll poll) {
         return poll.faults().stream()
                 .filter(one -> one.environment().equals(labels.environment()))
-                .filter(
-                        one ->
-                                one.culprit().equals(labels.culprit())
-                                        || one.suspects().contains(labels.culprit()))
-                .filter(
-                        one ->
-                                one.severity().isAtLeast(labels.severity())
-                                        || one.kind() == labels.kind())
+                .filter(one ->
+                        one.culprit().equals(labels.culprit())
+                                || one.suspects().contains(labels.culprit()))
+                .filter(one ->
+                        one.severity().isAtLeast(labels.severity()) || one.kind() == labels.kind())
                 .filter(one -> !one.end().isBefore(startsAt))
                 .filter(one -> poll.isComplete() || one.phase() == Phase.ONGOING)
                 .max(MOST_CURRENT);
@@ -216,17 +213,16 @@ final class TenantAlerts {
     synchronized List<Alert> due(Instant now, Instant delivered) {
         alerts.values().removeIf(one -> now.isAfter(one.until.plus(END_KEPT)));
         List<Alert> due = new ArrayList<>();
-        alerts.forEach(
-                (labels, one) -> {
-                    if (delivered.isBefore(one.until.plus(END_REPEATED))) {
-                        Phase phase = one.fault.phase();
-                        boolean isLost =
-                                (phase == Phase.ONGOING || phase == Phase.WITHOUT_TRAFFIC)
-                                        && now.isAfter(one.seen.plus(END_REPEATED));
-                        Instant endsAt = Comparators.min(one.until, now.plus(LIFETIME));
-                        due.add(new Alert(labels, one.fault, isLost, one.startsAt, endsAt));
-                    }
-                });
+        alerts.forEach((labels, one) -> {
+            if (delivered.isBefore(one.until.plus(END_REPEATED))) {
+                Phase phase = one.fault.phase();
+                boolean isLost =
+                        (phase == Phase.ONGOING || phase == Phase.WITHOUT_TRAFFIC)
+                                && now.isAfter(one.seen.plus(END_REPEATED));
+                Instant endsAt = Comparators.min(one.until, now.plus(LIFETIME));
+                due.add(new Alert(labels, one.fault, isLost, one.startsAt, endsAt));
+            }
+        });
         return due;
     }
 

@@ -56,12 +56,10 @@ final class AffectedCalls {
     static Optional<AffectedCalls> of(DiagnosisSession session, Difference difference) {
         return difference
                 .example()
-                .filter(
-                        visit ->
-                                difference.kind() == Difference.Kind.ERRORS
-                                        || (difference.kind() == Difference.Kind.SLOWER
-                                                && visit.selfMillisPerCall()
-                                                        >= difference.after() / 2))
+                .filter(visit ->
+                        difference.kind() == Difference.Kind.ERRORS
+                                || (difference.kind() == Difference.Kind.SLOWER
+                                        && visit.selfMillisPerCall() >= difference.after() / 2))
                 .map(visit -> new AffectedCalls(session, difference, visit));
     }
 

@@ -44,13 +44,9 @@ final class ComparedErrors {
     private static Table<Operation, ErrorKey, Count> byOperation(ErrorCounts errors) {
         Table<Operation, ErrorKey, Count> table = HashBasedTable.create();
         errors.tallies()
-                .forEach(
-                        (key, tally) ->
-                                table.row(
-                                                new Operation(
-                                                        key.error().service(),
-                                                        key.error().operation()))
-                                        .merge(key.error(), tally.requests(), Count::plus));
+                .forEach((key, tally) ->
+                        table.row(new Operation(key.error().service(), key.error().operation()))
+                                .merge(key.error(), tally.requests(), Count::plus));
         return table;
     }
 
@@ -106,10 +102,9 @@ final class ComparedErrors {
         String message = MessageNormalizer.ofMessage(error.getMessage());
         return errors.stream()
                 .filter(key -> key.exceptionType().equals(error.getExceptionType()))
-                .anyMatch(
-                        key ->
-                                key.message().isEmpty()
-                                        ? error.getMessage().contains(key.code())
-                                        : key.message().equals(message));
+                .anyMatch(key ->
+                        key.message().isEmpty()
+                                ? error.getMessage().contains(key.code())
+                                : key.message().equals(message));
     }
 }

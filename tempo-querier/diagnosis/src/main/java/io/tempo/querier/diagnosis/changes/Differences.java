@@ -54,10 +54,9 @@ final class Differences {
             for (TimeChange.Measure measure : TimeChange.Measure.values()) {
                 TimeChange.of(pooled, measure)
                         .or(() -> belowOneParent(nodes, measure))
-                        .or(
-                                () ->
-                                        runs.filter(_ -> measure == TimeChange.Measure.SELF)
-                                                .flatMap(one -> one.otherDuration(pooled)))
+                        .or(() ->
+                                runs.filter(_ -> measure == TimeChange.Measure.SELF)
+                                        .flatMap(one -> one.otherDuration(pooled)))
                         .ifPresent(found::add);
             }
             tested.add(pooled);

@@ -44,22 +44,18 @@ final class ErrorChange {
                 calls -> ComparedErrors.beganIn(calls, increased.keySet());
         return ErrorShares.of(operation, sides)
                 .map(shares -> difference(shares, hasIncreased, ""))
-                .or(
-                        () ->
-                                increased.values().stream()
-                                        .reduce(Occurrences::plus)
-                                        .flatMap(
-                                                counts ->
-                                                        ErrorShares.ofSome(
-                                                                operation, counts, hasIncreased))
-                                        .map(
-                                                shares ->
-                                                        difference(
-                                                                shares,
-                                                                hasIncreased,
-                                                                increased.size() == 1
-                                                                        ? " with this error"
-                                                                        : " with these errors")));
+                .or(() ->
+                        increased.values().stream()
+                                .reduce(Occurrences::plus)
+                                .flatMap(counts ->
+                                        ErrorShares.ofSome(operation, counts, hasIncreased))
+                                .map(shares ->
+                                        difference(
+                                                shares,
+                                                hasIncreased,
+                                                increased.size() == 1
+                                                        ? " with this error"
+                                                        : " with these errors")));
     }
 
     private static Difference difference(

@@ -55,10 +55,9 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
         OperationNodes comparable =
                 operation
                         .where(node -> !node.allVisits(CURRENT).isEmpty())
-                        .where(
-                                node ->
-                                        node.root().isOnBothSides(RankSumStatistic.MIN_VALUES)
-                                                || isNewAndFails(node));
+                        .where(node ->
+                                node.root().isOnBothSides(RankSumStatistic.MIN_VALUES)
+                                        || isNewAndFails(node));
         Optional<ErrorShares> sampled =
                 comparable.nodes().stream().anyMatch(CallNode::hasOrigin)
                         ? Optional.of(inSamples(comparable)).filter(ErrorShares::matter)
@@ -80,16 +79,13 @@ record ErrorShares(OperationNodes nodes, double before, double after, double fai
             // counted.
             double score = counted.scoreByRequests(counted.origins(), perEvent);
             return sampled.filter(one -> !one.areMissedByBaseline(counted))
-                    .filter(
-                            one ->
-                                    one.isConfirmed()
-                                            || (one.exceeds(score, operation.tests())
-                                                    && isOwn.test(one)))
-                    .map(
-                            one ->
-                                    counted.spans().now() > 0 && !hasSuccesses(comparable)
-                                            ? inCounts(operation, counted)
-                                            : one);
+                    .filter(one ->
+                            one.isConfirmed()
+                                    || (one.exceeds(score, operation.tests()) && isOwn.test(one)))
+                    .map(one ->
+                            counted.spans().now() > 0 && !hasSuccesses(comparable)
+                                    ? inCounts(operation, counted)
+                                    : one);
         }
         List<Optional<ErrorShares>> changes =
                 List.of(

@@ -78,9 +78,8 @@ final class ExampleSpans {
                         calls.isOrigin()
                                 ? Long.valueOf(calls.calls().getSpanID())
                                 : ids.get(keyOf(calls)))
-                .map(
-                        id ->
-                                new ChangeReport.Example(
-                                        calls.trace().toHex(), HexFormat.of().toHexDigits(id)));
+                .map(id ->
+                        new ChangeReport.Example(
+                                calls.trace().toHex(), HexFormat.of().toHexDigits(id)));
     }
 }

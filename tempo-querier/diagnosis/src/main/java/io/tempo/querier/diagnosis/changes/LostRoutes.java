@@ -49,10 +49,8 @@ final class LostRoutes {
                 sides.now().traces().stream()
                         .filter(one -> one.outcome() == Outcome.REFUSED && !one.calls().isEmpty())
                         .map(one -> new NodeCalls(one, one.calls().getFirst()))
-                        .filter(
-                                one ->
-                                        one.error().getLacksRoute()
-                                                || !one.calls().getName().contains(" "))
+                        .filter(one ->
+                                one.error().getLacksRoute() || !one.calls().getName().contains(" "))
                         .toList();
         if (unvisited.isEmpty() || refused.size() < RunChanges.MIN_REQUESTS) {
             return List.of();

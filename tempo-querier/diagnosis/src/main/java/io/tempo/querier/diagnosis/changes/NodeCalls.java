@@ -112,10 +112,8 @@ record NodeCalls(
     TraceCause error() {
         TraceDetails details = request.details();
         return Stream.concat(details.cause().stream(), details.otherErrors().stream())
-                .filter(
-                        error ->
-                                error.getSpanID()
-                                        .equals(HexFormat.of().toHexDigits(calls.getSpanID())))
+                .filter(error ->
+                        error.getSpanID().equals(HexFormat.of().toHexDigits(calls.getSpanID())))
                 .findFirst()
                 .or(details::cause)
                 .orElse(TraceCause.getDefaultInstance());

@@ -123,10 +123,9 @@ final class RunChanges {
 
     /** Leaves frequent jobs, and other frequent internal roots, to the tests of significance. */
     private OperationNodes covered(OperationNodes nodes) {
-        return nodes.where(
-                node ->
-                        coversInternalRoots
-                                || node.allVisits().noneMatch(one -> isInternal(one.request())));
+        return nodes.where(node ->
+                coversInternalRoots
+                        || node.allVisits().noneMatch(one -> isInternal(one.request())));
     }
 
     /** Returns a slowdown of every call of an operation, or the end of one. */
@@ -158,11 +157,9 @@ final class RunChanges {
     Optional<Difference> newErrors(OperationNodes operation) {
         List<NodeCalls> failed =
                 ErrorShares.visits(covered(operation), CURRENT)
-                        .filter(
-                                one ->
-                                        one.isOrigin()
-                                                && one.calls().getFailed()
-                                                        > one.calls().getRefused())
+                        .filter(one ->
+                                one.isOrigin()
+                                        && one.calls().getFailed() > one.calls().getRefused())
                         .filter(one -> one.request().outcome() != Outcome.CANCELLED)
                         .filter(one -> !known.contains(errorOf(one)))
                         .toList();

@@ -191,16 +191,14 @@ final class RunErrors {
                                 error.handled() == error.requests() ? " (handled)" : "");
         Optional<Difference> finding =
                 findings.stream()
-                        .filter(
-                                one ->
-                                        one.kind() == Difference.Kind.ERRORS
-                                                && !Collections.disjoint(one.nodes(), nodes))
-                        .filter(
-                                one ->
-                                        isNew
-                                                && one.example()
-                                                        .filter(calls -> isOf(calls, error))
-                                                        .isPresent())
+                        .filter(one ->
+                                one.kind() == Difference.Kind.ERRORS
+                                        && !Collections.disjoint(one.nodes(), nodes))
+                        .filter(one ->
+                                isNew
+                                        && one.example()
+                                                .filter(calls -> isOf(calls, error))
+                                                .isPresent())
                         .findFirst();
         finding.filter(one -> !RunChanges.isNewError(one))
                 .ifPresent(one -> texts.put(one, one.text() + "; new error: " + counts));

@@ -124,15 +124,10 @@ public final class RunSearch {
         List<Restart> restarts = new ArrayList<>();
         byServiceAndProcess
                 .rowMap()
-                .forEach(
-                        (service, runs) ->
-                                lastRestart(service, runs.values())
-                                        .filter(
-                                                one ->
-                                                        hasAllJobs
-                                                                || one.previous.requests.getCount()
-                                                                        > 0)
-                                        .ifPresent(restarts::add));
+                .forEach((service, runs) ->
+                        lastRestart(service, runs.values())
+                                .filter(one -> hasAllJobs || one.previous.requests.getCount() > 0)
+                                .ifPresent(restarts::add));
         if (restarts.isEmpty()) {
             return hasAllJobs ? NONE : TOO_MANY;
         }
@@ -222,10 +217,9 @@ public final class RunSearch {
             long second = TimeUnit.NANOSECONDS.toSeconds(trace.startNanos());
             trace.spanSets().stream()
                     .flatMap(set -> set.spans().stream())
-                    .forEach(
-                            span ->
-                                    times.apply(runOf(span))
-                                            .accept(Math.max(filter.startSeconds(), second)));
+                    .forEach(span ->
+                            times.apply(runOf(span))
+                                    .accept(Math.max(filter.startSeconds(), second)));
         }
     }
 

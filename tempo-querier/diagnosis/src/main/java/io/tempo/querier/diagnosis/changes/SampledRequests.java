@@ -83,10 +83,9 @@ final class SampledRequests {
         filteredTraces
                 .countTable()
                 .of(CountKey.Kind.REQUEST)
-                .forEach(
-                        (key, histogram) ->
-                                counts[key.outcome() == Outcome.FAILED ? 1 : 0] +=
-                                        key.adjustedCount() * (double) histogram.count());
+                .forEach((key, histogram) ->
+                        counts[key.outcome() == Outcome.FAILED ? 1 : 0] +=
+                                key.adjustedCount() * (double) histogram.count());
         // The count of requests can be zero although traces were sampled: a long job belongs to the
         // sample by its end, but to the requests by its start.
         return counts[0] + counts[1] == 0 ? drawnFailures() : counts[1] / (counts[0] + counts[1]);

@@ -286,12 +286,8 @@ final class ErrorGroup {
                 tally.values(ErrorTally.Field.ROOT).mostFirst().stream()
                         .filter(root -> root.getKey().size() == 2)
                         .limit(maxRoots)
-                        .map(
-                                root ->
-                                        describe(
-                                                operationOf(root.getKey()),
-                                                root.getValue(),
-                                                services))
+                        .map(root ->
+                                describe(operationOf(root.getKey()), root.getValue(), services))
                         .toList(),
                 tally.examples().stream().limit(MAX_EXAMPLES).map(ErrorGroup::example).toList());
     }
@@ -354,10 +350,8 @@ final class ErrorGroup {
         Map<K, Double> counts = new LinkedHashMap<>();
         tally.values(field)
                 .mostFirst()
-                .forEach(
-                        value ->
-                                counts.merge(
-                                        part.apply(value.getKey()), value.getValue(), Double::sum));
+                .forEach(value ->
+                        counts.merge(part.apply(value.getKey()), value.getValue(), Double::sum));
         return counts.entrySet().stream()
                 .sorted(Map.Entry.<K, Double>comparingByValue().reversed())
                 .toList();

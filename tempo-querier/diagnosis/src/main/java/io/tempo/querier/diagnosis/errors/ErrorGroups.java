@@ -150,13 +150,12 @@ public final class ErrorGroups {
                     .map(Member::error)
                     .map(one -> new ErrorGroup(group.key(), one.key(), one.tally()))
                     .reduce(ErrorGroup::add)
-                    .ifPresent(
-                            part -> {
-                                if (group.isDoubted()) {
-                                    part.doubt();
-                                }
-                                parts.add(part);
-                            });
+                    .ifPresent(part -> {
+                        if (group.isDoubted()) {
+                            part.doubt();
+                        }
+                        parts.add(part);
+                    });
         }
         return sorted(parts).stream().map(this::describe).toList();
     }
@@ -226,19 +225,14 @@ public final class ErrorGroups {
     private List<ErrorGroup> group() {
         IncompleteTraces fragments = new IncompleteTraces(filteredTraces.session().now());
         errors.tallies()
-                .forEach(
-                        (key, tally) -> {
-                            ErrorKey error = key.error();
-                            if (key.lacksCallee()
-                                    && fragments.isPassedOn(tally, errors.passedOn(error))) {
-                                incompleteRequests += errors.withoutCallees(error);
-                            } else {
-                                byKey.merge(
-                                        error,
-                                        new ErrorGroup(error, error, tally),
-                                        ErrorGroup::add);
-                            }
-                        });
+                .forEach((key, tally) -> {
+                    ErrorKey error = key.error();
+                    if (key.lacksCallee() && fragments.isPassedOn(tally, errors.passedOn(error))) {
+                        incompleteRequests += errors.withoutCallees(error);
+                    } else {
+                        byKey.merge(error, new ErrorGroup(error, error, tally), ErrorGroup::add);
+                    }
+                });
         Map<ErrorKey, Integer> messages = new HashMap<>();
         Map<ErrorKey, ErrorGroup> shown = new HashMap<>();
         for (ErrorGroup group : sorted(byKey.values())) {

@@ -100,10 +100,8 @@ public final class FieldShares {
             List<ExamplePaths.Field> fields, List<WeightedTrace> hit, List<WeightedTrace> others) {
         Set<String> users =
                 fields.stream()
-                        .filter(
-                                one ->
-                                        one.role() == FieldRole.TENANT
-                                                || one.role() == FieldRole.USER)
+                        .filter(one ->
+                                one.role() == FieldRole.TENANT || one.role() == FieldRole.USER)
                         .map(ExamplePaths.Field::key)
                         .collect(Collectors.toSet());
         return compare(fields, new FieldShares(hit, users), new FieldShares(others, users));
@@ -135,10 +133,9 @@ public final class FieldShares {
                 .stream()
                 .filter(ErrorImpact.Field::distinctive)
                 .sorted(
-                        Comparator.comparingDouble(
-                                field ->
-                                        field.values().getFirst().othersShare()
-                                                - field.values().getFirst().share()));
+                        Comparator.comparingDouble(field ->
+                                field.values().getFirst().othersShare()
+                                        - field.values().getFirst().share()));
     }
 
     private void add(int trace, WeightedTrace request) {

@@ -62,17 +62,14 @@ public final class HighCardinalityNames {
             group.roots().forEach(root -> own.put(root.getKey(), root.getValue()));
             own.put(group.operations().getFirst(), group.tally().requests().value());
             double each = (double) group.tally().traces() / group.tally().requests().value();
-            own.forEach(
-                    (one, count) ->
-                            names.computeIfAbsent(one.service(), _ -> HashMultiset.create())
-                                    .add(one.name(), (int) Math.round(each * count)));
+            own.forEach((one, count) ->
+                    names.computeIfAbsent(one.service(), _ -> HashMultiset.create())
+                            .add(one.name(), (int) Math.round(each * count)));
             own.keySet().stream()
                     .map(Operation::service)
                     .distinct()
-                    .forEach(
-                            service ->
-                                    requests.add(
-                                            service, Ints.saturatedCast(group.tally().traces())));
+                    .forEach(service ->
+                            requests.add(service, Ints.saturatedCast(group.tally().traces())));
         }
         return warnings(names, requests, shown);
     }
@@ -106,10 +103,9 @@ public final class HighCardinalityNames {
             requests.addAll(services);
         }
         Map<String, Multiset<String>> names = new TreeMap<>();
-        operations.forEachEntry(
-                (operation, count) ->
-                        names.computeIfAbsent(operation.service(), _ -> HashMultiset.create())
-                                .add(operation.name(), count));
+        operations.forEachEntry((operation, count) ->
+                names.computeIfAbsent(operation.service(), _ -> HashMultiset.create())
+                        .add(operation.name(), count));
         return warnings(names, requests, shown);
     }
 

@@ -92,13 +92,9 @@ final class ImpactSearch {
                 group.tally().requests().value()
                         / sample.stream().mapToDouble(WeightedTrace::weight).sum();
         return sample.stream()
-                .map(
-                        one ->
-                                new WeightedTrace(
-                                        one.trace(),
-                                        factor * one.weight(),
-                                        one.key(),
-                                        one.sources()))
+                .map(one ->
+                        new WeightedTrace(
+                                one.trace(), factor * one.weight(), one.key(), one.sources()))
                 .toList();
     }
 

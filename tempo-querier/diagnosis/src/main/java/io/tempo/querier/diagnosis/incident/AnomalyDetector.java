@@ -150,14 +150,12 @@ final class AnomalyDetector {
         Multimaps.asMap(
                         Multimaps.index(
                                 errors, key -> key.ofAllRoutes().as(SeriesKey.Kind.FAILURES)))
-                .forEach(
-                        (subject, keys) -> {
-                            addErrorsInRoutes(subject, keys);
-                            if (keys.stream()
-                                    .allMatch(key -> key.kind() == SeriesKey.Kind.FAILURES)) {
-                                failures.addAll(keys);
-                            }
-                        });
+                .forEach((subject, keys) -> {
+                    addErrorsInRoutes(subject, keys);
+                    if (keys.stream().allMatch(key -> key.kind() == SeriesKey.Kind.FAILURES)) {
+                        failures.addAll(keys);
+                    }
+                });
         // Also examine all failures together. Messages that differ in one word form many groups,
         // each of which may be too rare to stand out.
         if (failures.stream().map(SeriesKey::ofAllRoutes).distinct().count() > 1) {
@@ -213,12 +211,11 @@ final class AnomalyDetector {
 
     private void addErrorsInRoutes(SeriesKey subject, List<SeriesKey> keys) {
         byRoute(keys)
-                .forEach(
-                        (route, some) -> {
-                            if (!route.isEmpty()) {
-                                addErrorsOf(subject.in(route), some);
-                            }
-                        });
+                .forEach((route, some) -> {
+                    if (!route.isEmpty()) {
+                        addErrorsOf(subject.in(route), some);
+                    }
+                });
         addErrorsOf(subject, keys);
     }
 
@@ -352,14 +349,11 @@ final class AnomalyDetector {
                 .distinct()
                 .flatMap(route -> outages.get(route).stream())
                 .filter(one -> key.isProbe() || !one.subject().isProbe())
-                .filter(
-                        one ->
-                                one.subject().route().isEmpty()
-                                        ? series.graph()
-                                                .leadsTo(
-                                                        own,
-                                                        CallGraph.service(one.subject().service()))
-                                        : one.subject().service().equals(key.service()))
+                .filter(one ->
+                        one.subject().route().isEmpty()
+                                ? series.graph()
+                                        .leadsTo(own, CallGraph.service(one.subject().service()))
+                                : one.subject().service().equals(key.service()))
                 .map(Anomaly::period)
                 .toList();
     }
@@ -383,12 +377,11 @@ final class AnomalyDetector {
         if (members.size() > 1) {
             addDelaysOf(ofAll, members);
             byRoute(routes)
-                    .forEach(
-                            (route, keys) -> {
-                                if (keys.size() > 1 && keys.size() < members.size()) {
-                                    addDelaysOf(ofAll.in(route), Maps.toMap(keys, members::get));
-                                }
-                            });
+                    .forEach((route, keys) -> {
+                        if (keys.size() > 1 && keys.size() < members.size()) {
+                            addDelaysOf(ofAll.in(route), Maps.toMap(keys, members::get));
+                        }
+                    });
         }
         series.forgetRoutes();
     }
@@ -408,11 +401,9 @@ final class AnomalyDetector {
                 Anomaly anomaly = delayOf(subject, members, run);
                 double known =
                         kept.stream()
-                                .filter(
-                                        one ->
-                                                one.isHarmful()
-                                                        && mayRepeat(
-                                                                one.period(), anomaly.period()))
+                                .filter(one ->
+                                        one.isHarmful()
+                                                && mayRepeat(one.period(), anomaly.period()))
                                 .mapToDouble(Anomaly::harm)
                                 .sum();
                 if (anomaly.harm() > 0 && known < MOST * anomaly.harm()) {

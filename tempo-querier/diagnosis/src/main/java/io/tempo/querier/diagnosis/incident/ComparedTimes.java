@@ -57,11 +57,10 @@ final class ComparedTimes {
         long from = to - wanted;
         List<DetectedIncident> ended =
                 detections.stream()
-                        .filter(
-                                one ->
-                                        !one.isOngoing()
-                                                && one.start() < detected.start()
-                                                && one.end() <= detected.start() + stepSeconds)
+                        .filter(one ->
+                                !one.isOngoing()
+                                        && one.start() < detected.start()
+                                        && one.end() <= detected.start() + stepSeconds)
                         .sorted(Comparator.comparingLong(one -> -one.end()))
                         .toList();
         for (DetectedIncident earlier : ended) {

@@ -34,12 +34,11 @@ record DelayDescriber(
         List<ErrorReport.Root> routes =
                 Findings.mostFirst(
                         slow.roots().stream()
-                                .map(
-                                        root ->
-                                                new ErrorReport.Root(
-                                                        wording.shown(root.service()),
-                                                        root.operation(),
-                                                        root.requests())));
+                                .map(root ->
+                                        new ErrorReport.Root(
+                                                wording.shown(root.service()),
+                                                root.operation(),
+                                                root.requests())));
         return Optional.of(
                 new Findings(
                         measured.hasMoreCalls() ? IncidentKind.MORE_CALLS : IncidentKind.SLOWER,
@@ -88,13 +87,12 @@ record DelayDescriber(
         CallGraph.Node suspect = fault.suspect(Anomaly.Kind.DELAY);
         long callers =
                 fault.anomalies().stream()
-                        .filter(
-                                one ->
-                                        one instanceof DelayAnomaly
-                                                && detected.series()
-                                                        .graph()
-                                                        .suspectOf(one.subject())
-                                                        .equals(suspect))
+                        .filter(one ->
+                                one instanceof DelayAnomaly
+                                        && detected.series()
+                                                .graph()
+                                                .suspectOf(one.subject())
+                                                .equals(suspect))
                         .map(one -> one.subject().service())
                         .distinct()
                         .count();

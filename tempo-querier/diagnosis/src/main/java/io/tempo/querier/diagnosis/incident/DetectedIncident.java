@@ -112,11 +112,10 @@ record DetectedIncident(Fault fault, SeriesSet series, long start, long end, boo
     /** Limits a TraceQL search to the incident's environment, if its tenant has several. */
     String inEnvironment(String query) {
         return series.environment()
-                .map(
-                        name ->
-                                DiagnosisFilter.of(query, 0, 0)
-                                        .keptSpans("{ " + Deployment.condition(name) + " }", "")
-                                        .query())
+                .map(name ->
+                        DiagnosisFilter.of(query, 0, 0)
+                                .keptSpans("{ " + Deployment.condition(name) + " }", "")
+                                .query())
                 .orElse(query);
     }
 

@@ -285,14 +285,13 @@ final class ErrorClaims {
                         .toList()) {
             missing.merge(key.operation(), -surplusOf(key.service(), key.error()), Double::sum);
         }
-        missing.forEach(
-                (operation, requests) -> {
-                    if (requests > 0) {
-                        renamedIn(anomaly.subject().service(), operation).stream()
-                                .filter(error -> isMovedBy(error, requests))
-                                .forEach(errors::add);
-                    }
-                });
+        missing.forEach((operation, requests) -> {
+            if (requests > 0) {
+                renamedIn(anomaly.subject().service(), operation).stream()
+                        .filter(error -> isMovedBy(error, requests))
+                        .forEach(errors::add);
+            }
+        });
         return errors.stream().distinct().toList();
     }
 
@@ -315,10 +314,9 @@ final class ErrorClaims {
                 _ ->
                         errorsIn(service).stream()
                                 .filter(error -> matches.test(error.key().operation()))
-                                .filter(
-                                        error ->
-                                                2 * surplusOf(service, error.id())
-                                                        > (double) error.requests())
+                                .filter(error ->
+                                        2 * surplusOf(service, error.id())
+                                                > (double) error.requests())
                                 .toList());
     }
 

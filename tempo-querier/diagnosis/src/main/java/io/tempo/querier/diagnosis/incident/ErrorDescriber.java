@@ -91,11 +91,10 @@ final class ErrorDescriber {
     private static long countOf(List<ErrorReport.Group> groups, ErrorAnomaly cause) {
         long caused =
                 groups.stream()
-                        .mapToLong(
-                                group ->
-                                        cause.fails()
-                                                ? group.failed()
-                                                : group.refused() + group.cancelled())
+                        .mapToLong(group ->
+                                cause.fails()
+                                        ? group.failed()
+                                        : group.refused() + group.cancelled())
                         .sum();
         return groups.stream()
                 .collect(
@@ -130,10 +129,8 @@ final class ErrorDescriber {
                 own.stream().anyMatch(ErrorReport.Group::estimated) || assignment().isUncertain(),
                 Findings.mostFirst(
                         own.stream()
-                                .flatMap(
-                                        one ->
-                                                (failed > 0 ? one.failedRoots() : one.roots())
-                                                        .stream())),
+                                .flatMap(one ->
+                                        (failed > 0 ? one.failedRoots() : one.roots()).stream())),
                 shown.stream().mapToLong(ErrorReport.Group::firstUnixMs).min().orElseThrow(),
                 shown.stream().mapToLong(ErrorReport.Group::lastUnixMs).max().orElseThrow());
     }

@@ -68,11 +68,10 @@ final class ErrorPools {
         rates = new ErrorRates(series);
         PoolSearch search = new PoolSearch(series, rates, singles);
         Multimaps.asMap(Multimaps.index(singles, one -> PoolSearch.subjectOf(one.subject())))
-                .forEach(
-                        (subject, own) -> {
-                            add(search.poolsOf(subject, own), own);
-                            series.forgetRoutes();
-                        });
+                .forEach((subject, own) -> {
+                    add(search.poolsOf(subject, own), own);
+                    series.forgetRoutes();
+                });
     }
 
     private void add(List<Anomaly> found, List<Anomaly> singles) {

@@ -107,12 +107,11 @@ final class Fault {
         return faults.stream()
                 .filter(fault -> fault.explains(anomaly))
                 .findFirst()
-                .map(
-                        first ->
-                                faults.stream()
-                                        .filter(fault -> fault.hasErrorOf(anomaly))
-                                        .findFirst()
-                                        .orElse(first));
+                .map(first ->
+                        faults.stream()
+                                .filter(fault -> fault.hasErrorOf(anomaly))
+                                .findFirst()
+                                .orElse(first));
     }
 
     /**
@@ -123,10 +122,9 @@ final class Fault {
     private List<Fault> partsAmong(List<Fault> faults, ErrorRates rates) {
         List<Anomaly> sums = anomalies.stream().filter(Anomaly::isHarmful).toList();
         if (sums.stream()
-                .anyMatch(
-                        one ->
-                                one.kind() != Anomaly.Kind.FAILURES
-                                        || one.scope() == Anomaly.Scope.SINGLE)) {
+                .anyMatch(one ->
+                        one.kind() != Anomaly.Kind.FAILURES
+                                || one.scope() == Anomaly.Scope.SINGLE)) {
             return List.of();
         }
         List<Fault> parts = new ArrayList<>();
@@ -175,12 +173,11 @@ final class Fault {
         String error = next.subject().error();
         return !error.isEmpty()
                 && anomalies.stream()
-                        .anyMatch(
-                                known ->
-                                        known.isHarmful()
-                                                && known.kind() == next.kind()
-                                                && known.subject().error().equals(error)
-                                                && known.coincidesWith(next));
+                        .anyMatch(known ->
+                                known.isHarmful()
+                                        && known.kind() == next.kind()
+                                        && known.subject().error().equals(error)
+                                        && known.coincidesWith(next));
     }
 
     /**
@@ -195,24 +192,21 @@ final class Fault {
         return !anomaly.subject().isProbe()
                 || all.stream()
                         .filter(one -> !one.subject().isProbe() && one.overlaps(anomaly))
-                        .filter(
-                                one ->
-                                        one.kind() == Anomaly.Kind.BLACKOUT
-                                                || one.subject()
-                                                        .service()
-                                                        .equals(anomaly.subject().service()))
-                        .filter(
-                                one ->
-                                        one.period().startSecond()
-                                                >= anomaly.period().startSecond()
-                                                        - ChangePointSearch.GAP_SECONDS)
-                        .anyMatch(
-                                one ->
-                                        one instanceof SilenceAnomaly
-                                                || (one instanceof ErrorAnomaly errors
-                                                        && errors.fails()
-                                                        && errors.subject().route().isEmpty()
-                                                        && errors.inside().value() >= 0.5));
+                        .filter(one ->
+                                one.kind() == Anomaly.Kind.BLACKOUT
+                                        || one.subject()
+                                                .service()
+                                                .equals(anomaly.subject().service()))
+                        .filter(one ->
+                                one.period().startSecond()
+                                        >= anomaly.period().startSecond()
+                                                - ChangePointSearch.GAP_SECONDS)
+                        .anyMatch(one ->
+                                one instanceof SilenceAnomaly
+                                        || (one instanceof ErrorAnomaly errors
+                                                && errors.fails()
+                                                && errors.subject().route().isEmpty()
+                                                && errors.inside().value() >= 0.5));
     }
 
     private boolean explains(Anomaly next) {
@@ -331,13 +325,12 @@ final class Fault {
      */
     Stream<Anomaly> main() {
         return anomalies.stream()
-                .filter(
-                        one ->
-                                one.kind() == worst().kind()
-                                        && one.subject().isProbe() == worst().subject().isProbe()
-                                        && (one.equals(worst())
-                                                || (worst().coincidesWith(one)
-                                                        && one.harm() >= worst().harm() / 10)));
+                .filter(one ->
+                        one.kind() == worst().kind()
+                                && one.subject().isProbe() == worst().subject().isProbe()
+                                && (one.equals(worst())
+                                        || (worst().coincidesWith(one)
+                                                && one.harm() >= worst().harm() / 10)));
     }
 
     /**
@@ -366,11 +359,10 @@ final class Fault {
         return !isError(kind)
                 ? most
                 : blame.keySet().stream()
-                        .filter(
-                                node ->
-                                        !node.equals(most)
-                                                && graph.leadsTo(most, node)
-                                                && !graph.leadsTo(node, most))
+                        .filter(node ->
+                                !node.equals(most)
+                                        && graph.leadsTo(most, node)
+                                        && !graph.leadsTo(node, most))
                         .filter(node -> blame.get(node) >= blame.get(most) / 10)
                         .findFirst()
                         .orElse(most);
@@ -383,10 +375,9 @@ final class Fault {
     private Optional<Anomaly> moreCalls(Anomaly.Kind kind) {
         List<Anomaly> all = worstOfEachSubject(kind);
         return all.stream()
-                .filter(
-                        one ->
-                                one.subject().kind() == SeriesKey.Kind.CALLS
-                                        && one.harm() >= all.getFirst().harm() / 2)
+                .filter(one ->
+                        one.subject().kind() == SeriesKey.Kind.CALLS
+                                && one.harm() >= all.getFirst().harm() / 2)
                 .findFirst();
     }
 
@@ -502,10 +493,8 @@ final class Fault {
 
     /** Returns a service's {@link #main} anomalies that are over, or go on, as the worst does. */
     private Stream<Anomaly> mainOf(String service) {
-        return main().filter(
-                        one ->
-                                one.isOver() == worst().isOver()
-                                        && one.subject().service().equals(service));
+        return main().filter(one ->
+                one.isOver() == worst().isOver() && one.subject().service().equals(service));
     }
 
     /**
@@ -530,14 +519,13 @@ final class Fault {
      */
     <T extends Anomaly> T inOneRoute(T anomaly, Class<T> type) {
         return only(type, anomalies)
-                .filter(
-                        one ->
-                                (one.hasSubjectOf(anomaly)
-                                                || isPartOf(anomaly, one)
-                                                || isPooledIn(anomaly, one))
-                                        && one.subject().isProbe() == anomaly.subject().isProbe()
-                                        && !one.subject().route().isEmpty()
-                                        && (one.coincidesWith(anomaly) || isPooledIn(anomaly, one)))
+                .filter(one ->
+                        (one.hasSubjectOf(anomaly)
+                                        || isPartOf(anomaly, one)
+                                        || isPooledIn(anomaly, one))
+                                && one.subject().isProbe() == anomaly.subject().isProbe()
+                                && !one.subject().route().isEmpty()
+                                && (one.coincidesWith(anomaly) || isPooledIn(anomaly, one)))
                 .min(CAUSES_FIRST)
                 .orElse(anomaly);
     }
@@ -575,11 +563,8 @@ final class Fault {
         // Probes name the fault only if the requests of users do not show it.
         boolean hasUsers =
                 anomalies.stream()
-                        .anyMatch(
-                                one ->
-                                        one.kind() == kind
-                                                && one.isHarmful()
-                                                && !one.subject().isProbe());
+                        .anyMatch(one ->
+                                one.kind() == kind && one.isHarmful() && !one.subject().isProbe());
         anomalies.stream()
                 .filter(one -> one.kind() == kind && !(hasUsers && one.subject().isProbe()))
                 .sorted(CAUSES_FIRST)
@@ -598,10 +583,8 @@ final class Fault {
      */
     boolean covers(Fault other) {
         return other.main()
-                .anyMatch(
-                        one ->
-                                anomalies.stream()
-                                        .anyMatch(
-                                                own -> own.overlaps(one) && own.hasSubjectOf(one)));
+                .anyMatch(one ->
+                        anomalies.stream()
+                                .anyMatch(own -> own.overlaps(one) && own.hasSubjectOf(one)));
     }
 }

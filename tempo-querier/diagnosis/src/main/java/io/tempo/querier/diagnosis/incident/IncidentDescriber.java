@@ -162,17 +162,15 @@ final class IncidentDescriber {
         List<Anomaly> others =
                 Arrays.stream(Anomaly.Kind.values())
                         .flatMap(one -> fault.worstOfEachSubject(one).stream())
-                        .filter(
-                                anomaly ->
-                                        detected.kind() != Anomaly.Kind.BLACKOUT
-                                                && (anomaly.isHarmful()
-                                                        || anomaly.kind() == Anomaly.Kind.SILENCE))
-                        .filter(
-                                anomaly ->
-                                        anomaly.kind() != cause.kind()
-                                                || !anomaly.subject()
-                                                        .service()
-                                                        .equals(cause.subject().service()))
+                        .filter(anomaly ->
+                                detected.kind() != Anomaly.Kind.BLACKOUT
+                                        && (anomaly.isHarmful()
+                                                || anomaly.kind() == Anomaly.Kind.SILENCE))
+                        .filter(anomaly ->
+                                anomaly.kind() != cause.kind()
+                                        || !anomaly.subject()
+                                                .service()
+                                                .equals(cause.subject().service()))
                         .filter(anomaly -> !waitsToRetry(anomaly))
                         .toList();
         Set<CallGraph.Node> told =

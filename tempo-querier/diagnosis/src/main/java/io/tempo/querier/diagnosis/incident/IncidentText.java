@@ -219,10 +219,9 @@ record IncidentText(CallGraph graph, UnaryOperator<String> services, TimeGrid gr
         String producer = silence.subject().otherService();
         if (silences.stream()
                 .map(Anomaly::subject)
-                .allMatch(
-                        one ->
-                                one.kind() == SeriesKey.Kind.QUEUE
-                                        && one.otherService().equals(producer))) {
+                .allMatch(one ->
+                        one.kind() == SeriesKey.Kind.QUEUE
+                                && one.otherService().equals(producer))) {
             // Consumers of the same operation share its messages, which were sent only once.
             Map<String, Long> sent = new HashMap<>();
             for (SilenceAnomaly one : silences) {

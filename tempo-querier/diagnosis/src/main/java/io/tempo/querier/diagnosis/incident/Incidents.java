@@ -77,11 +77,8 @@ public final class Incidents {
                     .thenComparingDouble(one -> -one.detected().fault().worst().harm());
 
     private static final Comparator<RatedIncident> AS_LISTED =
-            Comparator.comparingLong(
-                            (RatedIncident one) ->
-                                    one.detected().isOngoing()
-                                            ? Long.MIN_VALUE
-                                            : -one.detected().end())
+            Comparator.comparingLong((RatedIncident one) ->
+                            one.detected().isOngoing() ? Long.MIN_VALUE : -one.detected().end())
                     .thenComparing(WORST_FIRST);
 
     private final DiagnosisSession session;
@@ -139,10 +136,8 @@ public final class Incidents {
         this.filter = filter;
         int step = TimeGrid.stepFor(filter.seconds());
         limits =
-                session.decide(
-                        (planner, all) ->
-                                planner.incidents(
-                                        all, filter.window(), step > RouteSeries.STEP_SECONDS));
+                session.decide((planner, all) ->
+                        planner.incidents(all, filter.window(), step > RouteSeries.STEP_SECONDS));
         rangeEnd =
                 Math.clamp(
                         session.now().getEpochSecond(), filter.startSeconds(), filter.endSeconds());
@@ -236,12 +231,10 @@ public final class Incidents {
     private Optional<RatedIncident> nearest(
             IncidentId id, ToLongFunction<DetectedIncident> movedSeconds)
             throws InterruptedException {
-        return rated(
-                        one ->
-                                one.hasCauseOf(id)
-                                        && one.start() - movedSeconds.applyAsLong(one)
-                                                <= id.second()
-                                        && id.second() <= one.end())
+        return rated(one ->
+                        one.hasCauseOf(id)
+                                && one.start() - movedSeconds.applyAsLong(one) <= id.second()
+                                && id.second() <= one.end())
                 .stream()
                 .min(
                         Comparator.comparingLong(
@@ -397,10 +390,8 @@ public final class Incidents {
         // That is no incident, so skip those without a healthy time before them.
         return DetectedIncident.inFiltered(ofFilter, rangeEnd).stream()
                 .filter(one -> !one.isFailing())
-                .filter(
-                        one ->
-                                detections.stream()
-                                        .noneMatch(known -> known.fault().covers(one.fault())))
+                .filter(one ->
+                        detections.stream().noneMatch(known -> known.fault().covers(one.fault())))
                 .toList();
     }
 
@@ -491,12 +482,11 @@ public final class Incidents {
             }
             described.put(
                     one,
-                    session.releasing(
-                            () ->
-                                    describe(
-                                            one,
-                                            limitOf(one.detected(), chosen.size()),
-                                            withAttributes.contains(one) ? details : others)));
+                    session.releasing(() ->
+                            describe(
+                                    one,
+                                    limitOf(one.detected(), chosen.size()),
+                                    withAttributes.contains(one) ? details : others)));
         }
         return described;
     }

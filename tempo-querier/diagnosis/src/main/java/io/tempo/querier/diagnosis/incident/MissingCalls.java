@@ -53,14 +53,13 @@ final class MissingCalls {
                                 key.kind() == SeriesKey.Kind.CALLS
                                         && key.route().equals(subject.route()))
                 .stream()
-                .filter(
-                        key -> {
-                            TimeSeries calls = series.of(key);
-                            RequestSums usual = calls.between(first, delay.from());
-                            double made = calls.between(delay.from(), delay.to()).calls();
-                            return usual.requests() >= ALWAYS * before
-                                    && usual.calls() / before * inside - made >= least;
-                        })
+                .filter(key -> {
+                    TimeSeries calls = series.of(key);
+                    RequestSums usual = calls.between(first, delay.from());
+                    double made = calls.between(delay.from(), delay.to()).calls();
+                    return usual.requests() >= ALWAYS * before
+                            && usual.calls() / before * inside - made >= least;
+                })
                 .map(series.graph()::suspectOf)
                 .filter(node -> !node.equals(CallGraph.service(subject.service())))
                 .distinct()

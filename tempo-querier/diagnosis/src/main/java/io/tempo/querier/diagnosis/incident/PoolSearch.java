@@ -150,10 +150,8 @@ final class PoolSearch {
         List<SeriesKey> unusual =
                 keys.stream()
                         // Without an anomaly of its own, a frequent error would count nowhere.
-                        .filter(
-                                key ->
-                                        isSimilar.test(key)
-                                                || !errorsWithAnomaly.contains(key.error()))
+                        .filter(key ->
+                                isSimilar.test(key) || !errorsWithAnomaly.contains(key.error()))
                         .filter(key -> !rates.isUsual(key.error(), worst))
                         .filter(key -> !noisyByUsual.get(true).contains(key.operation()))
                         .toList();

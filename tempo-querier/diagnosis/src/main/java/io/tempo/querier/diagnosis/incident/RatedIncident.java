@@ -95,15 +95,13 @@ record RatedIncident(
                 .max(
                         Comparator.comparing(RatedIncident::severity)
                                 .thenComparingInt(RatedIncident::occurrences))
-                .map(
-                        last ->
-                                new RatedIncident(
-                                        one,
-                                        last.rating,
-                                        last.first,
-                                        last.occurrences
-                                                + (one.start() < last.detected.end() ? 0 : 1),
-                                        List.of()))
+                .map(last ->
+                        new RatedIncident(
+                                one,
+                                last.rating,
+                                last.first,
+                                last.occurrences + (one.start() < last.detected.end() ? 0 : 1),
+                                List.of()))
                 .orElse(new RatedIncident(one, own, one, 1, List.of()));
     }
 

@@ -97,15 +97,13 @@ final class Releases {
         return series.deploymentsOf(routes).stream()
                 .filter(isOther)
                 .max(
-                        Comparator.comparingDouble(
-                                one ->
-                                        series.sum(routes, one::equals)
-                                                .stored(end - TimeGrid.SLICE / 5, end)))
-                .map(
-                        previous ->
-                                new IncidentReport.Release(
-                                        affected.version(),
-                                        previous.version(),
-                                        1000 * series.grid().second(start)));
+                        Comparator.comparingDouble(one ->
+                                series.sum(routes, one::equals)
+                                        .stored(end - TimeGrid.SLICE / 5, end)))
+                .map(previous ->
+                        new IncidentReport.Release(
+                                affected.version(),
+                                previous.version(),
+                                1000 * series.grid().second(start)));
     }
 }

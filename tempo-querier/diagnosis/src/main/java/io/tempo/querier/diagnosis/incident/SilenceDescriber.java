@@ -37,12 +37,11 @@ final class SilenceDescriber {
                 Collections.max(
                         cause.keys(),
                         Comparator.comparing((SeriesKey key) -> !key.isProbe())
-                                .thenComparingDouble(
-                                        key ->
-                                                series.of(key)
-                                                        .stored(
-                                                                cause.from() - TimeGrid.USUAL,
-                                                                cause.from())));
+                                .thenComparingDouble(key ->
+                                        series.of(key)
+                                                .stored(
+                                                        cause.from() - TimeGrid.USUAL,
+                                                        cause.from())));
         String operation = service.isEmpty() ? "" : busiest.route();
         String query =
                 service.isEmpty()

@@ -315,17 +315,13 @@ final class SilenceDetector {
      */
     private OptionalInt resumption(TimeSeries requests, int from, int to) {
         return IntStream.range(grid.stepOf(grid.second(from) + grid.usualSeconds()), to)
-                .filter(
-                        step -> {
-                            int end =
-                                    Math.max(
-                                            step + 1,
-                                            grid.stepOf(grid.second(step) + SUDDEN_SECONDS));
-                            return requests.stored(step, step + 1) > 0
-                                    && requests.stored(step, end) >= LEAST_MISSING
-                                    && perSecond(requests, from + 1, step)
-                                            < SILENT_SHARE * perSecond(requests, step, end);
-                        })
+                .filter(step -> {
+                    int end = Math.max(step + 1, grid.stepOf(grid.second(step) + SUDDEN_SECONDS));
+                    return requests.stored(step, step + 1) > 0
+                            && requests.stored(step, end) >= LEAST_MISSING
+                            && perSecond(requests, from + 1, step)
+                                    < SILENT_SHARE * perSecond(requests, step, end);
+                })
                 .findFirst();
     }
 
@@ -349,17 +345,14 @@ final class SilenceDetector {
      */
     private boolean anyGoesOn(int first, int from, int to) {
         return series.services().stream()
-                .map(
-                        service ->
-                                series.requestsTo(
-                                        SeriesKey.of(service, "", SeriesKey.Kind.REQUESTS)))
-                .anyMatch(
-                        one ->
-                                one.stored(from + 1, to)
-                                        > 2
-                                                * SILENT_SHARE
-                                                * perSecond(one, first, from)
-                                                * (double) grid.seconds(from, to));
+                .map(service ->
+                        series.requestsTo(SeriesKey.of(service, "", SeriesKey.Kind.REQUESTS)))
+                .anyMatch(one ->
+                        one.stored(from + 1, to)
+                                > 2
+                                        * SILENT_SHARE
+                                        * perSecond(one, first, from)
+                                        * (double) grid.seconds(from, to));
     }
 
     /**
@@ -371,14 +364,11 @@ final class SilenceDetector {
         TimeSeries calls =
                 series.sum(
                         series.keys().stream()
-                                .filter(
-                                        key ->
-                                                key.kind() == SeriesKey.Kind.CALLS
-                                                        && !key.isProbe()
-                                                        && !key.service().equals(silent.name())
-                                                        && series.graph()
-                                                                .suspectOf(key)
-                                                                .equals(silent))
+                                .filter(key ->
+                                        key.kind() == SeriesKey.Kind.CALLS
+                                                && !key.isProbe()
+                                                && !key.service().equals(silent.name())
+                                                && series.graph().suspectOf(key).equals(silent))
                                 .toList());
         double usual = calls.between(first, from).calls();
         return traffic.subject.kind() == SeriesKey.Kind.REQUESTS
@@ -411,11 +401,10 @@ final class SilenceDetector {
                                 - storedRate * traffic.exposure.between(to - length, to);
         double[] differences =
                 IntStream.iterate(end, to -> to - 2 * length >= first, to -> to - length)
-                        .mapToDouble(
-                                to ->
-                                        Math.abs(
-                                                excess.applyAsDouble(to)
-                                                        - excess.applyAsDouble(to - length)))
+                        .mapToDouble(to ->
+                                Math.abs(
+                                        excess.applyAsDouble(to)
+                                                - excess.applyAsDouble(to - length)))
                         .toArray();
         // For two normal variables, 80% of the differences are below 1.81 standard deviations.
         double deviation = Quantiles.percentiles().index(80).compute(differences) / 1.81;
@@ -450,10 +439,9 @@ final class SilenceDetector {
         double[] slices =
                 IntStream.iterate(end, to -> to - length >= first, to -> to - length)
                         .filter(to -> traffic.exposure.between(to - length, to) > 0)
-                        .mapToDouble(
-                                to ->
-                                        traffic.requests.between(to - length, to).requests()
-                                                / traffic.exposure.between(to - length, to))
+                        .mapToDouble(to ->
+                                traffic.requests.between(to - length, to).requests()
+                                        / traffic.exposure.between(to - length, to))
                         .toArray();
         if (slices.length < 4 || traffic.requests.stored(first, end) < LEAST_MISSING) {
             return 0;

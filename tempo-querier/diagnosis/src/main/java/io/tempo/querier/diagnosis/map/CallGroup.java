@@ -62,37 +62,32 @@ record CallGroup(
     static List<CallGroup> of(CallCounts counts) {
         Map<CallCounts.Group, List<Weighted>> byCall = new HashMap<>();
         counts.groups()
-                .forEach(
-                        (group, durations) -> {
-                            if (!group.isRequest()) {
-                                byCall.computeIfAbsent(group.unweighted(), _ -> new ArrayList<>())
-                                        .add(new Weighted(durations, group.weight()));
-                            }
-                        });
+                .forEach((group, durations) -> {
+                    if (!group.isRequest()) {
+                        byCall.computeIfAbsent(group.unweighted(), _ -> new ArrayList<>())
+                                .add(new Weighted(durations, group.weight()));
+                    }
+                });
         cancelInFolded(byCall, CallCounts.Group::withOtherTarget);
         cancelInFolded(byCall, CallCounts.Group::withOtherCallee);
         List<CallGroup> groups = new ArrayList<>();
-        byCall.forEach(
-                (group, all) -> {
-                    double calls = sum(all);
-                    if (calls > LEAST_CALLS) {
-                        boolean isExact = all.stream().allMatch(one -> Math.abs(one.weight) == 1);
-                        groups.addAll(
-                                of(group.service(), group.call(), Count.of(calls, isExact), all));
-                    }
-                });
+        byCall.forEach((group, all) -> {
+            double calls = sum(all);
+            if (calls > LEAST_CALLS) {
+                boolean isExact = all.stream().allMatch(one -> Math.abs(one.weight) == 1);
+                groups.addAll(of(group.service(), group.call(), Count.of(calls, isExact), all));
+            }
+        });
         // Any edge of a caller may have lost calls to its folded group. And without the addresses
         // of services, an unanswered call to one of them looks like a call to an external server.
         boolean lacksAddresses =
                 groups.stream().anyMatch(one -> one.isAnswered() && one.lacksName());
         Set<String> doubtful =
                 groups.stream()
-                        .filter(
-                                one ->
-                                        one.isFolded()
-                                                || (lacksAddresses
-                                                        && one.target.kind()
-                                                                == CallTarget.Kind.EXTERNAL))
+                        .filter(one ->
+                                one.isFolded()
+                                        || (lacksAddresses
+                                                && one.target.kind() == CallTarget.Kind.EXTERNAL))
                         .map(CallGroup::caller)
                         .collect(Collectors.toSet());
         groups.replaceAll(
@@ -169,9 +164,8 @@ record CallGroup(
         NavigableMap<Integer, Double> buckets = new TreeMap<>();
         for (CallGroup group : groups) {
             for (Weighted some : group.durations) {
-                some.durations.forEach(
-                        (bucket, count) ->
-                                buckets.merge(bucket, some.weight * (double) count, Double::sum));
+                some.durations.forEach((bucket, count) ->
+                        buckets.merge(bucket, some.weight * (double) count, Double::sum));
             }
         }
         double below = 0.95 * buckets.values().stream().mapToDouble(Double::doubleValue).sum();

@@ -141,18 +141,15 @@ final class LinkEdges {
 
     private static List<Link> linksIn(TracesData trace, String service) {
         return trace.getResourceSpansList().stream()
-                .filter(
-                        one ->
-                                ServiceNamer.of(one.getResource().getAttributesList())
-                                        .equals(service))
+                .filter(one ->
+                        ServiceNamer.of(one.getResource().getAttributesList()).equals(service))
                 .flatMap(one -> one.getScopeSpansList().stream())
                 .flatMap(one -> one.getSpansList().stream())
                 .flatMap(span -> span.getLinksList().stream())
-                .map(
-                        link ->
-                                new Link(
-                                        hex(link.getTraceId()).replaceFirst("^0+", ""),
-                                        hex(link.getSpanId())))
+                .map(link ->
+                        new Link(
+                                hex(link.getTraceId()).replaceFirst("^0+", ""),
+                                hex(link.getSpanId())))
                 .toList();
     }
 

@@ -59,22 +59,19 @@ public final class MapBuilder {
         Map<String, Count> requests = new HashMap<>();
         Map<String, Count> failed = new HashMap<>();
         counts.groups()
-                .forEach(
-                        (group, spans) -> {
-                            if (group.isRequest()) {
-                                Count count =
-                                        Count.of(
-                                                group.weight() * (double) spans.total(),
-                                                Math.abs(group.weight()) == 1);
-                                requests.merge(group.service(), count, Count::plus);
-                                failed.merge(
-                                        group.service(),
-                                        group.call().outcome() == SpanOutcome.FAILED
-                                                ? count
-                                                : Count.NONE,
-                                        Count::plus);
-                            }
-                        });
+                .forEach((group, spans) -> {
+                    if (group.isRequest()) {
+                        Count count =
+                                Count.of(
+                                        group.weight() * (double) spans.total(),
+                                        Math.abs(group.weight()) == 1);
+                        requests.merge(group.service(), count, Count::plus);
+                        failed.merge(
+                                group.service(),
+                                group.call().outcome() == SpanOutcome.FAILED ? count : Count.NONE,
+                                Count::plus);
+                    }
+                });
         // The requests of a sidecar cancel out once its fragments are joined.
         requests.values().removeIf(count -> count.rounded() == 0);
         for (String service : requests.keySet()) {
@@ -125,10 +122,8 @@ public final class MapBuilder {
         // A block may hold a call without the span that answers it, so compare unanswered calls
         // only by what the caller's span says.
         stored.stream()
-                .filter(
-                        group ->
-                                !known.contains(
-                                        group.isAnswered() ? group.ends() : group.callerEnd()))
+                .filter(group ->
+                        !known.contains(group.isAnswered() ? group.ends() : group.callerEnd()))
                 .forEach(sampled::add);
     }
 

@@ -44,13 +44,11 @@ public final class Requests {
         lacksRoots |= (key.variant() & CountKey.ROOTLESS) != 0;
         histogram
                 .cells()
-                .forEach(
-                        (step, bin, more) -> {
-                            double[] cell =
-                                    cells.row((int) step).computeIfAbsent(bin, _ -> new double[2]);
-                            cell[0] += weight * (double) more;
-                            cell[1] += key.outcome() == Outcome.FAILED ? weight * (double) more : 0;
-                        });
+                .forEach((step, bin, more) -> {
+                    double[] cell = cells.row((int) step).computeIfAbsent(bin, _ -> new double[2]);
+                    cell[0] += weight * (double) more;
+                    cell[1] += key.outcome() == Outcome.FAILED ? weight * (double) more : 0;
+                });
     }
 
     private RequestReport report(FilteredTraces filteredTraces, MarkedCounts.Requests counted)

@@ -120,14 +120,13 @@ public final class SlowRequests {
                         : filteredTraces.selectedTraces();
         FactReader reader = filteredTraces.reader();
         FactPlan plan =
-                slow.session.plan(
-                        (planner, sources) ->
-                                planner.slowRequests(
-                                        sources,
-                                        reader.plan(),
-                                        all.window(),
-                                        !time.isEverything(),
-                                        expected));
+                slow.session.plan((planner, sources) ->
+                        planner.slowRequests(
+                                sources,
+                                reader.plan(),
+                                all.window(),
+                                !time.isEverything(),
+                                expected));
         slow.window = plan.window();
         SelectedTraces selectedTraces = all.in(slow.window);
         slow.isExact = plan.isExact(selectedTraces);
@@ -196,12 +195,11 @@ public final class SlowRequests {
      */
     public List<ErrorReport.Root> roots() {
         return roots.entrySet().stream()
-                .map(
-                        root ->
-                                new ErrorReport.Root(
-                                        root.getKey().service(),
-                                        root.getKey().name(),
-                                        Math.round(root.getValue())))
+                .map(root ->
+                        new ErrorReport.Root(
+                                root.getKey().service(),
+                                root.getKey().name(),
+                                Math.round(root.getValue())))
                 .toList();
     }
 
@@ -213,9 +211,8 @@ public final class SlowRequests {
         var most =
                 operations.entrySet().stream()
                         .max(
-                                Comparator.comparingLong(
-                                                (Map.Entry<Operation, Spans> one) ->
-                                                        one.getValue().micros)
+                                Comparator.comparingLong((Map.Entry<Operation, Spans> one) ->
+                                                one.getValue().micros)
                                         .thenComparing(one -> one.getKey().text()));
         if (most.isEmpty()) {
             return Optional.empty();

@@ -129,15 +129,11 @@ public final class AttributeSampler {
             DiagnosisFilter drawn = search.during(window.startSecond(), window.endSecond());
             return session.search(drawn, spans, read).stream()
                     .filter(match -> byId.containsKey(match.traceId()))
-                    .map(
-                            match -> {
-                                Pick pick = byId.get(match.traceId());
-                                return new WeightedTrace(
-                                        match,
-                                        weight * pick.adjustedCount,
-                                        pick.key,
-                                        pick.trace.sources());
-                            })
+                    .map(match -> {
+                        Pick pick = byId.get(match.traceId());
+                        return new WeightedTrace(
+                                match, weight * pick.adjustedCount, pick.key, pick.trace.sources());
+                    })
                     .toList();
         }
     }

@@ -162,12 +162,8 @@ final class JoinedSplitTraces implements Cacheable {
                 (scopes, result) -> {
                     isCut[0] |= result.isCut();
                     result.bySource()
-                            .forEach(
-                                    one ->
-                                            fragments.add(
-                                                    sourceOf(
-                                                            scopes.get(one.source()),
-                                                            one.facts())));
+                            .forEach(one ->
+                                    fragments.add(sourceOf(scopes.get(one.source()), one.facts())));
                 });
         return isCut[0];
     }

@@ -36,14 +36,13 @@ public final class OperationCounts {
         filteredTraces
                 .errors()
                 .tallies()
-                .forEach(
-                        (key, tally) -> {
-                            TraceCause error = tally.fields();
-                            origins.merge(
-                                    new Spans(error.getServiceName(), error.getName(), true),
-                                    tally.requests().value(),
-                                    Double::sum);
-                        });
+                .forEach((key, tally) -> {
+                    TraceCause error = tally.fields();
+                    origins.merge(
+                            new Spans(error.getServiceName(), error.getName(), true),
+                            tally.requests().value(),
+                            Double::sum);
+                });
         areOriginsLumped = filteredTraces.errors().isCut();
     }
 

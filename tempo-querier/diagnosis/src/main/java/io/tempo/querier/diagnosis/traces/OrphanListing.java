@@ -188,14 +188,12 @@ final class OrphanListing implements Cacheable {
         }
         List<OrphanSpans> byGroup =
                 IntStream.range(0, groups.count())
-                        .mapToObj(
-                                group ->
-                                        orphansOf(
-                                                lists,
-                                                one ->
-                                                        !one.hasRange()
-                                                                || groups.groupOf(one.source)
-                                                                        == group))
+                        .mapToObj(group ->
+                                orphansOf(
+                                        lists,
+                                        one ->
+                                                !one.hasRange()
+                                                        || groups.groupOf(one.source) == group))
                         .toList();
         return new OrphanListing(window, all, byGroup, groups.bySource());
     }

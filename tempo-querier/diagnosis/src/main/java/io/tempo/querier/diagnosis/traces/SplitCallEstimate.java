@@ -91,13 +91,12 @@ final class SplitCallEstimate {
             }
         }
         return new Result(
-                stored.times(
-                        group -> {
-                            if (isAnswered(group) && isSuccess(group)) {
-                                return 1 + gains.getOrDefault(CallerEnd.of(group), 0.0);
-                            }
-                            return assigned.contains(group.unweighted()) ? 0 : 1;
-                        }),
+                stored.times(group -> {
+                    if (isAnswered(group) && isSuccess(group)) {
+                        return 1 + gains.getOrDefault(CallerEnd.of(group), 0.0);
+                    }
+                    return assigned.contains(group.unweighted()) ? 0 : 1;
+                }),
                 isDoubtful);
     }
 
@@ -109,19 +108,17 @@ final class SplitCallEstimate {
         Map<CallerEnd, Long> sampled = new HashMap<>();
         splitCalls
                 .groups()
-                .forEach(
-                        (group, spans) -> {
-                            if (isAnswered(group) && group.weight() > 0) {
-                                sampled.merge(CallerEnd.of(group), spans.total(), Long::sum);
-                            }
-                        });
-        Set<String> callers = new HashSet<>();
-        sampled.forEach(
-                (end, calls) -> {
-                    if (calls <= FEW_CALLS && end.hasAddress() && !known.containsKey(end)) {
-                        callers.add(end.caller());
+                .forEach((group, spans) -> {
+                    if (isAnswered(group) && group.weight() > 0) {
+                        sampled.merge(CallerEnd.of(group), spans.total(), Long::sum);
                     }
                 });
+        Set<String> callers = new HashSet<>();
+        sampled.forEach((end, calls) -> {
+            if (calls <= FEW_CALLS && end.hasAddress() && !known.containsKey(end)) {
+                callers.add(end.caller());
+            }
+        });
         return callers;
     }
 
@@ -131,26 +128,22 @@ final class SplitCallEstimate {
         Map<Group, Double> factors = new HashMap<>();
         // By how many calls the ratios exceed what the sample's share would give.
         Map<CallerEnd, Double> excess = new HashMap<>();
-        split.forEach(
-                (group, count) -> {
-                    if (count < 0 && inSample.getOrDefault(group, 0.0) > 0) {
-                        double factor =
-                                scale * inAll.getOrDefault(group, 0.0) / inSample.get(group);
-                        factors.put(group, factor);
-                        if (!group.isRequest()) {
-                            excess.merge(
-                                    CallerEnd.of(group), count * (scale - factor), Double::sum);
-                        }
-                    }
-                });
+        split.forEach((group, count) -> {
+            if (count < 0 && inSample.getOrDefault(group, 0.0) > 0) {
+                double factor = scale * inAll.getOrDefault(group, 0.0) / inSample.get(group);
+                factors.put(group, factor);
+                if (!group.isRequest()) {
+                    excess.merge(CallerEnd.of(group), count * (scale - factor), Double::sum);
+                }
+            }
+        });
         Map<CallerEnd, Double> answered = answered(split);
-        split.forEach(
-                (group, count) -> {
-                    if (count > 0 && isAnswered(group) && excess.containsKey(CallerEnd.of(group))) {
-                        CallerEnd end = CallerEnd.of(group);
-                        factors.put(group, scale + excess.get(end) / answered.get(end));
-                    }
-                });
+        split.forEach((group, count) -> {
+            if (count > 0 && isAnswered(group) && excess.containsKey(CallerEnd.of(group))) {
+                CallerEnd end = CallerEnd.of(group);
+                factors.put(group, scale + excess.get(end) / answered.get(end));
+            }
+        });
         stored.add(splitCalls.times(group -> factors.getOrDefault(group.unweighted(), 0.0)), 1);
         // These get the scale as their weight, so their counts are rounded like those of a sample.
         stored.add(
@@ -169,27 +162,25 @@ final class SplitCallEstimate {
 
     private static Map<CallerEnd, Double> answered(Map<Group, Double> successes) {
         Map<CallerEnd, Double> sums = new HashMap<>();
-        successes.forEach(
-                (group, count) -> {
-                    if (count > 0 && isAnswered(group)) {
-                        sums.merge(CallerEnd.of(group), count, Double::sum);
-                    }
-                });
+        successes.forEach((group, count) -> {
+            if (count > 0 && isAnswered(group)) {
+                sums.merge(CallerEnd.of(group), count, Double::sum);
+            }
+        });
         return sums;
     }
 
     private static Map<Group, Double> successes(CallCounts counts) {
         Map<Group, Double> sums = new HashMap<>();
         counts.groups()
-                .forEach(
-                        (group, spans) -> {
-                            if (isSuccess(group)) {
-                                sums.merge(
-                                        group.unweighted(),
-                                        group.weight() * (double) spans.total(),
-                                        Double::sum);
-                            }
-                        });
+                .forEach((group, spans) -> {
+                    if (isSuccess(group)) {
+                        sums.merge(
+                                group.unweighted(),
+                                group.weight() * (double) spans.total(),
+                                Double::sum);
+                    }
+                });
         return sums;
     }
 

@@ -150,22 +150,17 @@ public final class StratifiedSampler {
                             most);
             strata.stream()
                     .limit(ReadBudget.FURTHER_TRACES / ReadBudget.MIN_STRATUM_TRACES)
-                    .forEach(
-                            one ->
-                                    byStratum.put(
-                                            one, Math.max(base, each * scale / counts.get(one))));
+                    .forEach(one ->
+                            byStratum.put(one, Math.max(base, each * scale / counts.get(one))));
         }
         favoured.stream()
                 .filter(counts::containsKey)
-                .forEach(
-                        one ->
-                                byStratum.put(
-                                        one,
-                                        Math.max(
-                                                base,
-                                                ReadBudget.TRACES_PER_ERROR
-                                                        * scale
-                                                        / counts.get(one))));
+                .forEach(one ->
+                        byStratum.put(
+                                one,
+                                Math.max(
+                                        base,
+                                        ReadBudget.TRACES_PER_ERROR * scale / counts.get(one))));
         byStratum.replaceAll((stratum, rate) -> isDrawn.test(stratum) ? Math.min(1, rate) : 0);
         return new SamplingRates(byStratum);
     }
@@ -203,17 +198,14 @@ public final class StratifiedSampler {
                                         : joined.get(joined.find(key)));
         Map<Long, Double> weights = weightsOf(traces);
         List<WeightedTrace> sample = new ArrayList<>();
-        traces.forEach(
-                (key, trace) -> {
-                    Drawn one = drawn.get(key);
-                    TraceMatch match = CallTreeBuilder.of(one.id, trace, one.fragments);
-                    double weight =
-                            weights.get(key)
-                                    * match.details().adjustedCount()
-                                    * blockWeightOf(key, one);
-                    sample.add(new WeightedTrace(match, weight, key, List.copyOf(one.sources)));
-                    filteredTraces.session().hold(bytes[0] += match.memoryBytes());
-                });
+        traces.forEach((key, trace) -> {
+            Drawn one = drawn.get(key);
+            TraceMatch match = CallTreeBuilder.of(one.id, trace, one.fragments);
+            double weight =
+                    weights.get(key) * match.details().adjustedCount() * blockWeightOf(key, one);
+            sample.add(new WeightedTrace(match, weight, key, List.copyOf(one.sources)));
+            filteredTraces.session().hold(bytes[0] += match.memoryBytes());
+        });
         if (ofErrors != null) {
             sample.addAll(ofErrors.draw());
         }

@@ -70,33 +70,29 @@ record TraceCountMerger(
         // The join may be that of a much longer range.
         IntStream numbers =
                 IntStream.range(0, joined.size())
-                        .filter(
-                                trace ->
-                                        joined.hasErrors(trace)
-                                                || (countsAll && joined.overlaps(trace, filter)))
+                        .filter(trace ->
+                                joined.hasErrors(trace)
+                                        || (countsAll && joined.overlaps(trace, filter)))
                         .filter(trace -> selected.selects(joined.key(trace)));
         TraceCounts.JoinedCounter unscaled = total.counter(selected, withErrorDetails);
         Map<SourceId, IntStream.Builder> scaled = new LinkedHashMap<>();
-        numbers.forEach(
-                number -> {
-                    JoinedTrace trace = joined.get(number);
-                    double weight = plan.weightOf(trace);
-                    if (weight == 1) {
-                        unscaled.add(trace);
-                    } else if (weight > 0) {
-                        scaled.computeIfAbsent(trace.countedSource(), _ -> IntStream.builder())
-                                .add(number);
-                    }
-                });
+        numbers.forEach(number -> {
+            JoinedTrace trace = joined.get(number);
+            double weight = plan.weightOf(trace);
+            if (weight == 1) {
+                unscaled.add(trace);
+            } else if (weight > 0) {
+                scaled.computeIfAbsent(trace.countedSource(), _ -> IntStream.builder()).add(number);
+            }
+        });
         // Each block is scaled differently. Counting one at a time keeps the memory bounded.
-        scaled.forEach(
-                (source, traces) -> {
-                    TraceCounts own = new TraceCounts(spec, session.countBudget());
-                    traces.build()
-                            .mapToObj(joined::get)
-                            .forEach(own.counter(selected, withErrorDetails)::add);
-                    total.add(own, plan.expansionOf(source, spec));
-                });
+        scaled.forEach((source, traces) -> {
+            TraceCounts own = new TraceCounts(spec, session.countBudget());
+            traces.build()
+                    .mapToObj(joined::get)
+                    .forEach(own.counter(selected, withErrorDetails)::add);
+            total.add(own, plan.expansionOf(source, spec));
+        });
         joined.countOthers(reader, selected, spec, withErrorDetails, total::add);
     }
 }

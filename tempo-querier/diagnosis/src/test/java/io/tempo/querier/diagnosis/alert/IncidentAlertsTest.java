@@ -160,14 +160,13 @@ class IncidentAlertsTest {
                         .failing(
                                 "no user ann@example.com <!channel> \u0001[x](y)"
                                         + " /reset?token=abc&a=b")
-                        .with(
-                                span ->
-                                        span.addEventsBuilder()
-                                                .setName("exception")
-                                                .addAttributesBuilder()
-                                                .setKey("exception.type")
-                                                .getValueBuilder()
-                                                .setStringValue("TypeError"));
+                        .with(span ->
+                                span.addEventsBuilder()
+                                        .setName("exception")
+                                        .addAttributesBuilder()
+                                        .setKey("exception.type")
+                                        .getValueBuilder()
+                                        .setStringValue("TypeError"));
         traffic(
                 25,
                 minute -> minute < 20 ? server("web", 5).inVersion("1") : broken.inVersion("2"));
@@ -222,18 +221,12 @@ class IncidentAlertsTest {
     void invalidKeysAreNamed() {
         assertThatThrownBy(() -> IncidentAlerts.check(config("{url: []}")))
                 .hasMessageContaining("alertmanager.url: expected a URL");
-        assertThatThrownBy(
-                        () ->
-                                IncidentAlerts.check(
-                                        config(
-                                                "{url: '"
-                                                        + url()
-                                                        + "', external_labels: {a-b: c}}")))
+        assertThatThrownBy(() ->
+                        IncidentAlerts.check(
+                                config("{url: '" + url() + "', external_labels: {a-b: c}}")))
                 .hasMessageContaining("alertmanager.external_labels: expected a name");
-        assertThatThrownBy(
-                        () ->
-                                IncidentAlerts.check(
-                                        config("{url: '" + url() + "', headers: {Host: c}}")))
+        assertThatThrownBy(() ->
+                        IncidentAlerts.check(config("{url: '" + url() + "', headers: {Host: c}}")))
                 .hasMessageContaining("alertmanager.headers: Host");
     }
 

@@ -42,13 +42,12 @@ class ChangesTest {
 
     private static List<String> findings(SpanSource source) throws Exception {
         return source
-                .ask(
-                        traces ->
-                                SpanSource.changes(
-                                        traces,
-                                        DiagnosisFilter.of("", NOW, NOW + 99),
-                                        DiagnosisFilter.of("", BEFORE, BEFORE + 99),
-                                        true))
+                .ask(traces ->
+                        SpanSource.changes(
+                                traces,
+                                DiagnosisFilter.of("", NOW, NOW + 99),
+                                DiagnosisFilter.of("", BEFORE, BEFORE + 99),
+                                true))
                 .findings()
                 .stream()
                 .map(finding -> finding.service() + " | " + finding.text())
@@ -99,13 +98,12 @@ class ChangesTest {
                                         client("web", 200, server("a", 1))))
                         .add(NOW, 10, server("web", 5, mail, toB).named("other"));
         ChangeReport report =
-                source.ask(
-                        traces ->
-                                SpanSource.changes(
-                                        traces,
-                                        DiagnosisFilter.of("", NOW, NOW + 99),
-                                        DiagnosisFilter.of("", BEFORE, BEFORE + 99),
-                                        false));
+                source.ask(traces ->
+                        SpanSource.changes(
+                                traces,
+                                DiagnosisFilter.of("", NOW, NOW + 99),
+                                DiagnosisFilter.of("", BEFORE, BEFORE + 99),
+                                false));
         assertThat(report.findings()).map(one -> source.count(one.query())).containsExactly(20, 20);
     }
 
@@ -300,43 +298,34 @@ class ChangesTest {
                     .add(second, 50, server("bank", second == NOW ? 900 : 5));
         }
         assertThat(
-                        source.ask(
-                                        traces ->
-                                                SpanSource.changes(
-                                                        traces,
-                                                        DiagnosisFilter.of(
-                                                                "{ duration > 500ms }",
-                                                                NOW,
-                                                                NOW + 99),
-                                                        DiagnosisFilter.of("", NOW, NOW + 99),
-                                                        false))
+                        source.ask(traces ->
+                                        SpanSource.changes(
+                                                traces,
+                                                DiagnosisFilter.of(
+                                                        "{ duration > 500ms }", NOW, NOW + 99),
+                                                DiagnosisFilter.of("", NOW, NOW + 99),
+                                                false))
                                 .findings())
-                .map(
-                        one ->
-                                one.service()
-                                        + " "
-                                        + one.usual()
-                                        + " "
-                                        + one.shared().stream()
-                                                .map(
-                                                        field ->
-                                                                field.key()
-                                                                        + "="
-                                                                        + field.values()
-                                                                                .getFirst()
-                                                                                .value())
-                                                .toList())
+                .map(one ->
+                        one.service()
+                                + " "
+                                + one.usual()
+                                + " "
+                                + one.shared().stream()
+                                        .map(field ->
+                                                field.key()
+                                                        + "="
+                                                        + field.values().getFirst().value())
+                                        .toList())
                 .containsExactly("bank false []", "stock true [span.item=7]");
     }
 
     private static Call message(long queuedMillis) {
         Call consumer = server("mailer", 5).with(span -> span.setKind(SpanKind.SPAN_KIND_CONSUMER));
         return client("web", (double) queuedMillis + 1, consumer)
-                .with(
-                        span ->
-                                span.setKind(SpanKind.SPAN_KIND_PRODUCER)
-                                        .setEndTimeUnixNano(
-                                                span.getStartTimeUnixNano() + 1_000_000));
+                .with(span ->
+                        span.setKind(SpanKind.SPAN_KIND_PRODUCER)
+                                .setEndTimeUnixNano(span.getStartTimeUnixNano() + 1_000_000));
     }
 
     @Test
@@ -345,10 +334,8 @@ class ChangesTest {
         Call now =
                 client("web", 1, server("orders", 1, server("stock", 5000)))
                         .failing("timeout")
-                        .with(
-                                span ->
-                                        span.setEndTimeUnixNano(
-                                                span.getStartTimeUnixNano() + 900_000_000));
+                        .with(span ->
+                                span.setEndTimeUnixNano(span.getStartTimeUnixNano() + 900_000_000));
         assertThat(findings(before, now))
                 .containsExactly(
                         "stock | stock serve: 10 ms → 5000 ms",
@@ -573,13 +560,12 @@ class ChangesTest {
                         .add(NOW, 40, pay)
                         .add(NOW, 20, pay.failing("sealed"));
         ChangeReport report =
-                source.ask(
-                        traces ->
-                                SpanSource.changes(
-                                        traces,
-                                        DiagnosisFilter.of("", NOW, NOW + 99),
-                                        DiagnosisFilter.of("", BEFORE, BEFORE + 99),
-                                        false));
+                source.ask(traces ->
+                        SpanSource.changes(
+                                traces,
+                                DiagnosisFilter.of("", NOW, NOW + 99),
+                                DiagnosisFilter.of("", BEFORE, BEFORE + 99),
+                                false));
         assertThat(report.findings())
                 .map(ChangeReport.Finding::text)
                 .containsExactly("web pay: 0% → 33% failed");

@@ -276,10 +276,8 @@ class ErrorGroupsTest {
                 .add(recent, 1, client("web", 1).failing("500"))
                 .add(recent, 1, client("web", 1).failing("refused"));
         ErrorReport report =
-                source.ask(
-                        traces ->
-                                ErrorGroups.report(
-                                        traces, DiagnosisFilter.of("", recent, recent + 2), 1));
+                source.ask(traces ->
+                        ErrorGroups.report(traces, DiagnosisFilter.of("", recent, recent + 2), 1));
         assertThat(report.groups())
                 .map(Group::message)
                 .containsExactlyInAnyOrder("disk full", "refused");
@@ -309,10 +307,9 @@ class ErrorGroupsTest {
                 .add(1000, 20, server("proxy", 1, route.with("tenant.id", "small")).named("GET"));
         String id = report().groups().getFirst().id();
         ErrorImpact impact =
-                source.ask(
-                                traces ->
-                                        ErrorGroups.impact(
-                                                traces, DiagnosisFilter.of("", 1000, 1100), 10, id))
+                source.ask(traces ->
+                                ErrorGroups.impact(
+                                        traces, DiagnosisFilter.of("", 1000, 1100), 10, id))
                         .orElseThrow();
         assertThat(impact.text()).startsWith("about 100 requests, all GET /cart");
         assertThat(impact.fields().getFirst().values())
@@ -324,10 +321,9 @@ class ErrorGroupsTest {
     void oneSampledTraceAmongManyIsNoticed() throws Exception {
         source.add(1001, 5000, server("web", 1)).add(1001, 1, server("ads", 1).sampled());
         assertThat(
-                        source.ask(
-                                        traces ->
-                                                SamplingReport.of(
-                                                        traces, DiagnosisFilter.of("", 1000, 1100)))
+                        source.ask(traces ->
+                                        SamplingReport.of(
+                                                traces, DiagnosisFilter.of("", 1000, 1100)))
                                 .withThreshold())
                 .isOne();
     }
@@ -356,13 +352,12 @@ class ErrorGroupsTest {
     private static Call throwing(String type, String message, String stackTrace) {
         return server("web", 5)
                 .failing(message)
-                .with(
-                        span ->
-                                span.addEventsBuilder()
-                                        .setName("exception")
-                                        .addAttributes(text("exception.type", type))
-                                        .addAttributes(text("exception.message", message))
-                                        .addAttributes(text("exception.stacktrace", stackTrace)));
+                .with(span ->
+                        span.addEventsBuilder()
+                                .setName("exception")
+                                .addAttributes(text("exception.type", type))
+                                .addAttributes(text("exception.message", message))
+                                .addAttributes(text("exception.stacktrace", stackTrace)));
     }
 
     private static KeyValue text(String key, String value) {

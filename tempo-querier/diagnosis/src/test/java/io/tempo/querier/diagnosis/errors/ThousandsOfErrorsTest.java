@@ -45,10 +45,8 @@ class ThousandsOfErrorsTest {
                                 .failing("no model")
                                 .with("plan", "free"))
                 .add(NOW, 1, server("mailer", 1).failing("no such address"))
-                .inBlocks(
-                        one ->
-                                one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()
-                                        / 50_000_000_000L);
+                .inBlocks(one ->
+                        one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano() / 50_000_000_000L);
 
         ErrorReport errors = source.ask(traces -> ErrorGroups.report(traces, RANGE, 10));
 
@@ -87,10 +85,8 @@ class ThousandsOfErrorsTest {
                 .add(NOW, 1, server("mailer", 1).failing("no such address"))
                 .add(NOW, 1, tax.with("plan", "paid"))
                 .add(NOW, 30, server("web", 1, server("cache", 1).failing("evicted")).ok())
-                .inBlocks(
-                        one ->
-                                one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()
-                                        / 100_000_000_000L);
+                .inBlocks(one ->
+                        one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano() / 100_000_000_000L);
 
         List<ErrorReport.Group> groups =
                 source.ask(traces -> ErrorGroups.report(traces, RANGE, 10)).groups();
@@ -134,10 +130,8 @@ class ThousandsOfErrorsTest {
             source.add(second, 4000, request(server("stock", 1)));
         }
         source.add(NOW, 12, request(server("fraud", 1).failing("no model")))
-                .inBlocks(
-                        one ->
-                                one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()
-                                        / 100_000_000_000L);
+                .inBlocks(one ->
+                        one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano() / 100_000_000_000L);
         DiagnosisFilter free = RANGE.withQuery("{ span.plan = `free` }");
 
         assertThat(source.ask(traces -> ErrorGroups.report(traces, free, 10)).groups())
@@ -240,10 +234,8 @@ class ThousandsOfErrorsTest {
                     "GET /"
                             + Integer.toString(route, 26)
                                     .chars()
-                                    .mapToObj(
-                                            digit ->
-                                                    Character.toString(
-                                                            'a' + Character.digit(digit, 26)))
+                                    .mapToObj(digit ->
+                                            Character.toString('a' + Character.digit(digit, 26)))
                                     .collect(Collectors.joining());
             source.add(NOW, 10, server("web", 1, server("stock", 1)).named(name));
         }
@@ -261,11 +253,9 @@ class ThousandsOfErrorsTest {
             Call call = server("job" + job, 1, Call.client("job" + job, 1).ok());
             source.add(BEFORE, 42, call).add(NOW, job == 7 ? 600 : 42, call);
         }
-        source.inBlocks(
-                one ->
-                        (one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano() / 1_000_000_000
-                                        - BEFORE)
-                                / 25);
+        source.inBlocks(one ->
+                (one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano() / 1_000_000_000 - BEFORE)
+                        / 25);
 
         ChangeReport changes =
                 source.ask(traces -> SpanSource.changes(traces, RANGE, BASELINE, false));
@@ -297,9 +287,8 @@ class ThousandsOfErrorsTest {
     }
 
     private static ChangeReport changes(SpanSource source, String query) throws Exception {
-        return source.ask(
-                traces ->
-                        SpanSource.changes(
-                                traces, RANGE.withQuery(query), BASELINE.withQuery(query), false));
+        return source.ask(traces ->
+                SpanSource.changes(
+                        traces, RANGE.withQuery(query), BASELINE.withQuery(query), false));
     }
 }

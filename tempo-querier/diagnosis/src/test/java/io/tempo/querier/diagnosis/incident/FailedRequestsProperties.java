@@ -349,10 +349,9 @@ class FailedRequestsProperties {
         assertThat(traffic.incidents(""))
                 .allMatch(incident -> incident.severity() == Severity.CRITICAL)
                 .extracting(incident -> incident.impact().requests())
-                .satisfies(
-                        counts ->
-                                assertThat(counts.stream().mapToLong(Long::longValue).sum())
-                                        .isEqualTo(300));
+                .satisfies(counts ->
+                        assertThat(counts.stream().mapToLong(Long::longValue).sum())
+                                .isEqualTo(300));
     }
 
     @Example

@@ -87,11 +87,10 @@ class IncidentProperties {
         }
         SpanSource source = traffic(random, faults);
         if (random.nextBoolean()) {
-            source.inBlocks(
-                    one ->
-                            TimeUnit.NANOSECONDS.toMinutes(
-                                            one.getScopeSpans(0).getSpans(0).getEndTimeUnixNano())
-                                    / 20);
+            source.inBlocks(one ->
+                    TimeUnit.NANOSECONDS.toMinutes(
+                                    one.getScopeSpans(0).getSpans(0).getEndTimeUnixNano())
+                            / 20);
         }
         List<Incident> incidents = find(source, "", START, END - 1);
 
@@ -160,15 +159,14 @@ class IncidentProperties {
         }
         assertThat(inTwentyMinutes(source))
                 .singleElement()
-                .satisfies(
-                        one -> {
-                            assertThat(one.description().text())
-                                    .isEqualTo(
-                                            "postgresql shop refuses connections: 50 requests"
-                                                + " failed in GET /orders and GET /cart; 0% → 100%"
-                                                + " of GET /cart in cart");
-                            assertThat(one.time().ongoing()).isTrue();
-                        });
+                .satisfies(one -> {
+                    assertThat(one.description().text())
+                            .isEqualTo(
+                                    "postgresql shop refuses connections: 50 requests"
+                                            + " failed in GET /orders and GET /cart; 0% → 100%"
+                                            + " of GET /cart in cart");
+                    assertThat(one.time().ongoing()).isTrue();
+                });
     }
 
     @Example
@@ -389,20 +387,18 @@ class IncidentProperties {
                             80,
                             server("web", 5, client("web", 1, server("pay", 5))).ok());
         }
-        source.inBlocks(
-                one -> {
-                    Span span = one.getScopeSpans(0).getSpans(0);
-                    boolean isLate =
-                            TimeUnit.NANOSECONDS.toSeconds(span.getStartTimeUnixNano()) > 2000;
-                    return isLate
-                                    && one.getResource()
-                                            .getAttributes(0)
-                                            .getValue()
-                                            .getStringValue()
-                                            .equals("pay")
-                            ? 1
-                            : 0;
-                });
+        source.inBlocks(one -> {
+            Span span = one.getScopeSpans(0).getSpans(0);
+            boolean isLate = TimeUnit.NANOSECONDS.toSeconds(span.getStartTimeUnixNano()) > 2000;
+            return isLate
+                            && one.getResource()
+                                    .getAttributes(0)
+                                    .getValue()
+                                    .getStringValue()
+                                    .equals("pay")
+                    ? 1
+                    : 0;
+        });
         assertThat(inTwentyMinutes(source)).isEmpty();
     }
 
@@ -486,12 +482,11 @@ class IncidentProperties {
 
     /** Moves the spans of a service to a second block, in a third of the traces. */
     private static SpanSource withLateSpans(SpanSource source, String service) {
-        return source.inBlocks(
-                one -> {
-                    Span span = one.getScopeSpans(0).getSpans(0);
-                    long second = TimeUnit.NANOSECONDS.toSeconds(span.getStartTimeUnixNano());
-                    return serviceOf(one).equals(service) && second % 3 == 0 ? 1 : 0;
-                });
+        return source.inBlocks(one -> {
+            Span span = one.getScopeSpans(0).getSpans(0);
+            long second = TimeUnit.NANOSECONDS.toSeconds(span.getStartTimeUnixNano());
+            return serviceOf(one).equals(service) && second % 3 == 0 ? 1 : 0;
+        });
     }
 
     @Example
@@ -553,10 +548,8 @@ class IncidentProperties {
 
     private static List<Incident> find(SpanSource source, String query, long start, long end)
             throws Exception {
-        return source.ask(
-                        traces ->
-                                Incidents.find(
-                                        traces, DiagnosisFilter.of(query, start, end), Set.of()))
+        return source.ask(traces ->
+                        Incidents.find(traces, DiagnosisFilter.of(query, start, end), Set.of()))
                 .incidents();
     }
 
@@ -572,36 +565,32 @@ class IncidentProperties {
         }
 
         IncidentReport report =
-                source.ask(
-                        traces ->
-                                Incidents.find(
-                                        traces,
-                                        DiagnosisFilter.of("", 1000 + 4 * 60, 999 + 40 * 60),
-                                        Set.of(Incidents.Detail.CHANGES)));
+                source.ask(traces ->
+                        Incidents.find(
+                                traces,
+                                DiagnosisFilter.of("", 1000 + 4 * 60, 999 + 40 * 60),
+                                Set.of(Incidents.Detail.CHANGES)));
         IncidentReport.Comparison times = report.incidents().getFirst().compared();
         assertThat(report.changes())
                 .usingRecursiveComparison()
                 .isEqualTo(
-                        source.ask(
-                                traces ->
-                                        Changes.between(
-                                                        traces,
-                                                        DiagnosisFilter.of(
-                                                                "", times.start(), times.end()),
-                                                        DiagnosisFilter.of(
-                                                                "",
-                                                                times.baselineStart(),
-                                                                times.baselineEnd()))
-                                                .report(false, true)));
+                        source.ask(traces ->
+                                Changes.between(
+                                                traces,
+                                                DiagnosisFilter.of("", times.start(), times.end()),
+                                                DiagnosisFilter.of(
+                                                        "",
+                                                        times.baselineStart(),
+                                                        times.baselineEnd()))
+                                        .report(false, true)));
 
         assertThat(report.incidents())
                 .singleElement()
-                .satisfies(
-                        one -> {
-                            assertThat(one.description().harm()).startsWith("180 requests failed");
-                            assertThat(one.cause().message()).isEqualTo("disk full");
-                            assertThat(one.time().ongoing()).isFalse();
-                        });
+                .satisfies(one -> {
+                    assertThat(one.description().harm()).startsWith("180 requests failed");
+                    assertThat(one.cause().message()).isEqualTo("disk full");
+                    assertThat(one.time().ongoing()).isFalse();
+                });
     }
 
     @Example
@@ -626,10 +615,9 @@ class IncidentProperties {
 
         assertThat(report.incidents())
                 .singleElement()
-                .satisfies(
-                        one ->
-                                assertThat(one.impact().requests())
-                                        .isCloseTo(5L * shops, within(3L * shops / 2)));
+                .satisfies(one ->
+                        assertThat(one.impact().requests())
+                                .isCloseTo(5L * shops, within(3L * shops / 2)));
     }
 
     @Example
@@ -648,11 +636,10 @@ class IncidentProperties {
 
         assertThat(report.incidents())
                 .singleElement()
-                .satisfies(
-                        one -> {
-                            assertThat(one.impact().estimated()).isFalse();
-                            assertThat(one.impact().requests()).isEqualTo(5 * 247);
-                        });
+                .satisfies(one -> {
+                    assertThat(one.impact().estimated()).isFalse();
+                    assertThat(one.impact().requests()).isEqualTo(5 * 247);
+                });
     }
 
     @Example
@@ -700,12 +687,11 @@ class IncidentProperties {
                 .add(100, 1, server("loader", 2_200_000, copy).failing("gave up"));
         assertThat(inTwentyMinutes(source))
                 .singleElement()
-                .satisfies(
-                        one -> {
-                            assertThat(one.kind()).isEqualTo(IncidentKind.FAILING);
-                            assertThat(one.cause().message()).isEqualTo("volume is full");
-                            assertThat(one.impact().requests()).isEqualTo(1);
-                        });
+                .satisfies(one -> {
+                    assertThat(one.kind()).isEqualTo(IncidentKind.FAILING);
+                    assertThat(one.cause().message()).isEqualTo("volume is full");
+                    assertThat(one.impact().requests()).isEqualTo(1);
+                });
     }
 
     @Example
@@ -802,10 +788,8 @@ class IncidentProperties {
                 IncidentId.parse(find(source, "", start, start + 1800).getFirst().id())
                         .orElseThrow();
         Incident incident =
-                source.ask(
-                                session ->
-                                        Incidents.withId(
-                                                session, "", id, Set.of(Incidents.Detail.CHART)))
+                source.ask(session ->
+                                Incidents.withId(session, "", id, Set.of(Incidents.Detail.CHART)))
                         .incidents()
                         .getFirst();
         assertThat(incident.time().ongoing()).isFalse();
@@ -828,21 +812,19 @@ class IncidentProperties {
                         server("app" + service, 5).failing(isBroken ? "locked" : ""));
             }
         }
-        source.inBlocks(
-                one ->
-                        TimeUnit.NANOSECONDS.toMinutes(
-                                one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()));
-        source.ask(
-                session -> {
-                    IncidentReport report =
-                            Incidents.find(
-                                    session,
-                                    DiagnosisFilter.of("", 1200, 3899),
-                                    EnumSet.allOf(Incidents.Detail.class));
-                    assertThat(report.incidents()).hasSizeGreaterThan(8);
-                    assertThat(session.queries().jobs()).isLessThanOrEqualTo(500);
-                    return report;
-                });
+        source.inBlocks(one ->
+                TimeUnit.NANOSECONDS.toMinutes(
+                        one.getScopeSpans(0).getSpans(0).getStartTimeUnixNano()));
+        source.ask(session -> {
+            IncidentReport report =
+                    Incidents.find(
+                            session,
+                            DiagnosisFilter.of("", 1200, 3899),
+                            EnumSet.allOf(Incidents.Detail.class));
+            assertThat(report.incidents()).hasSizeGreaterThan(8);
+            assertThat(session.queries().jobs()).isLessThanOrEqualTo(500);
+            return report;
+        });
     }
 
     private static List<Incident> inTwentyMinutes(SpanSource source) throws Exception {
@@ -857,10 +839,8 @@ class IncidentProperties {
                     planted -> faults.stream().anyMatch(fault -> fault.is(planted, minute));
             boolean isReleased =
                     faults.stream()
-                            .anyMatch(
-                                    fault ->
-                                            fault.planted == Planted.ERRORS
-                                                    && minute >= fault.from);
+                            .anyMatch(fault ->
+                                    fault.planted == Planted.ERRORS && minute >= fault.from);
             double warmUp = 1 + 20 * Math.exp((double) (START - second) / 100);
             // A stall holds up one request in all services.
             int stalled = random.nextInt(60);

@@ -61,12 +61,10 @@ class RouteMixTest {
 
         assertThat(series.at(6 * MINUTE))
                 .singleElement()
-                .satisfies(
-                        one -> {
-                            assertThat(one.severity()).isEqualTo(Severity.WARNING);
-                            assertThat(one.detected().start())
-                                    .isBetween(ZERO - MINUTE, ZERO + MINUTE);
-                        });
+                .satisfies(one -> {
+                    assertThat(one.severity()).isEqualTo(Severity.WARNING);
+                    assertThat(one.detected().start()).isBetween(ZERO - MINUTE, ZERO + MINUTE);
+                });
     }
 
     @Test

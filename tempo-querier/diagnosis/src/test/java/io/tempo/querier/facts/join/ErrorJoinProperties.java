@@ -180,28 +180,24 @@ class ErrorJoinProperties {
     private static Map<Long, JoinedTrace> joined(SpanSource source) throws Exception {
         ReadWindow time = ReadWindow.of(START, START + TREES);
         List<FragmentJoin.SourceRows> rows = new ArrayList<>();
-        source.ask(
-                session -> {
-                    var queries = session.facts();
-                    List<PackedColumns> lists = new ArrayList<>();
-                    queries.ask(
-                            new ListOrphans(time, false),
-                            queries.sources(),
-                            (_, result) -> lists.add(result.list()));
-                    OrphanSpans orphans = OrphanSpans.of(lists);
-                    queries.ask(
-                            new ReadFragments(
-                                    time,
-                                    KeyBloomFilter.ALL,
-                                    orphans.withErrors(),
-                                    orphans.parents()),
-                            queries.sources(),
-                            (block, result) ->
-                                    rows.add(
-                                            new FragmentJoin.SourceRows(
-                                                    block.id(), 0, result.fragments())));
-                    return rows;
-                });
+        source.ask(session -> {
+            var queries = session.facts();
+            List<PackedColumns> lists = new ArrayList<>();
+            queries.ask(
+                    new ListOrphans(time, false),
+                    queries.sources(),
+                    (_, result) -> lists.add(result.list()));
+            OrphanSpans orphans = OrphanSpans.of(lists);
+            queries.ask(
+                    new ReadFragments(
+                            time, KeyBloomFilter.ALL, orphans.withErrors(), orphans.parents()),
+                    queries.sources(),
+                    (block, result) ->
+                            rows.add(
+                                    new FragmentJoin.SourceRows(
+                                            block.id(), 0, result.fragments())));
+            return rows;
+        });
         FragmentJoin join = new FragmentJoin(rows);
         Map<Long, JoinedTrace> traces = new HashMap<>();
         for (int number = 0; number < join.size(); number++) {

@@ -184,11 +184,10 @@ final class ErrorJoin {
         // successful span may only repeat such an exception, and can then be left out.
         List<OrphanParents.Orphan> logged = new ArrayList<>(boundarySpans.logged());
         logged.sort(
-                Comparator.comparing(
-                        orphan -> {
-                            BoundarySpan span = boundarySpans.parentOf(orphan);
-                            return span == null || !span.type().hasError();
-                        }));
+                Comparator.comparing(orphan -> {
+                    BoundarySpan span = boundarySpans.parentOf(orphan);
+                    return span == null || !span.type().hasError();
+                }));
         for (OrphanParents.Orphan orphan : logged) {
             BoundarySpan span = boundarySpans.parentOf(orphan);
             boolean hasSpan =
@@ -410,10 +409,9 @@ final class ErrorJoin {
             }
         }
         return boundarySpans.spans().stream()
-                .anyMatch(
-                        one ->
-                                one.span().type().kind() == SpanKind.CONSUMER
-                                        && failed.contains(one.fragment()));
+                .anyMatch(one ->
+                        one.span().type().kind() == SpanKind.CONSUMER
+                                && failed.contains(one.fragment()));
     }
 
     private boolean hasAConsumer() {
@@ -433,14 +431,11 @@ final class ErrorJoin {
         // If it is uncertain whether a failed call is to blame, the error that the call passed on
         // is uncertain too.
         for (int steps = 0; steps < Math.min(fragments.size(), passedOn.size()); steps++) {
-            passedOn.forEach(
-                    (above, below) -> {
-                        if (errors.get(above).has(ErrorAnalysis.Trait.UNCERTAIN)) {
-                            errors.set(
-                                    below,
-                                    errors.get(below).with(ErrorAnalysis.Trait.UNCERTAIN, true));
-                        }
-                    });
+            passedOn.forEach((above, below) -> {
+                if (errors.get(above).has(ErrorAnalysis.Trait.UNCERTAIN)) {
+                    errors.set(below, errors.get(below).with(ErrorAnalysis.Trait.UNCERTAIN, true));
+                }
+            });
         }
         boolean isGuess = cause >= 0 && errors.get(cause).has(ErrorAnalysis.Trait.UNCERTAIN);
         for (int steps = 0; passedOn.containsKey(cause) && steps < errors.size(); steps++) {

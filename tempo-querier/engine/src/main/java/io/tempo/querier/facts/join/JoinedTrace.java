@@ -64,11 +64,10 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
             }
             List<ErrorFact> errors =
                     found.errors.stream()
-                            .map(
-                                    one ->
-                                            one.adjustedCount() == 1 && !one.span().isUnsampled()
-                                                    ? one.withAdjustedCount(weight)
-                                                    : one)
+                            .map(one ->
+                                    one.adjustedCount() == 1 && !one.span().isUnsampled()
+                                            ? one.withAdjustedCount(weight)
+                                            : one)
                             .toList();
             return new Judgement(found.outcome, errors, found.isComplete, found.isSure);
         }
@@ -146,10 +145,9 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
                         .skip(1)
                         .filter(fragment -> !fragment.isOnlyLogged())
                         .map(FragmentJoin.Fragment::top)
-                        .allMatch(
-                                one ->
-                                        one.kind() == SpanKind.CLIENT
-                                                && one.service().equals(top().service()));
+                        .allMatch(one ->
+                                one.kind() == SpanKind.CLIENT
+                                        && one.service().equals(top().service()));
     }
 
     @Override
@@ -187,9 +185,8 @@ public record JoinedTrace(List<FragmentJoin.Fragment> fragments, Judgement judge
         FragmentJoin.Fragment below =
                 Collections.max(
                         fragments.subList(1, fragments.size()),
-                        Comparator.comparing(
-                                        (FragmentJoin.Fragment fragment) ->
-                                                fragment.top().kind() == SpanKind.SERVER)
+                        Comparator.comparing((FragmentJoin.Fragment fragment) ->
+                                        fragment.top().kind() == SpanKind.SERVER)
                                 .thenComparingInt(JoinedTrace::topDuration));
         if (top().proxy() == ProxyRole.NONE && below.top().proxy() == ProxyRole.NONE) {
             SpanDimensions named = below.facts().name(below.row());

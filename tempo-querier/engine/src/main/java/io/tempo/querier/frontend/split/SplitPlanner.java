@@ -248,10 +248,9 @@ final class SplitPlanner {
         targets.forEach(target -> compared.put(target.id(), target));
         Bounds times = SourceSlice.timesOf(targets);
         List<SourceSlice> near =
-                where(
-                        source ->
-                                FragmentSource.areNear(source.times(), times)
-                                        && rangeOf(source).overlaps(range));
+                where(source ->
+                        FragmentSource.areNear(source.times(), times)
+                                && rangeOf(source).overlaps(range));
         for (SourceSlice source : near) {
             if (targets.stream().anyMatch(target -> areCompared(target, source))) {
                 compared.putIfAbsent(source.id(), source);

@@ -203,11 +203,8 @@ public final class SplitTraces {
                 edge.add(
                         share.with(
                                 share.traces()
-                                        .filter(
-                                                id ->
-                                                        done.stream()
-                                                                .noneMatch(
-                                                                        one -> one.contains(id)))));
+                                        .filter(id ->
+                                                done.stream().noneMatch(one -> one.contains(id)))));
             }
         }
         if (sizeOf(edge) > 0) {
@@ -288,18 +285,14 @@ public final class SplitTraces {
      */
     public Map<Boolean, List<PlannedJob>> byKnown(List<PlannedJob> scans) {
         return scans.stream()
-                .flatMap(
-                        scan ->
-                                !areKnown(scan)
-                                                && keysOf(scan)
-                                                        .anyMatch(
-                                                                key ->
-                                                                        found.containsKey(key)
-                                                                                && !unknown
-                                                                                        .contains(
-                                                                                                key))
-                                        ? scan.byBlock().stream()
-                                        : Stream.of(scan))
+                .flatMap(scan ->
+                        !areKnown(scan)
+                                        && keysOf(scan)
+                                                .anyMatch(key ->
+                                                        found.containsKey(key)
+                                                                && !unknown.contains(key))
+                                ? scan.byBlock().stream()
+                                : Stream.of(scan))
                 .collect(Collectors.partitioningBy(this::areKnown));
     }
 
@@ -331,11 +324,10 @@ public final class SplitTraces {
         return Stream.concat(
                         found.values().stream(),
                         pending.stream().flatMap(job -> sourcesOf(job).stream()))
-                .filter(
-                        share ->
-                                share.tenant().equals(tenant)
-                                        && share.source() instanceof Scope.Partitions some
-                                        && all.numbers().containsAll(some.numbers()))
+                .filter(share ->
+                        share.tenant().equals(tenant)
+                                && share.source() instanceof Scope.Partitions some
+                                && all.numbers().containsAll(some.numbers()))
                 .map(SourceSlice::id)
                 .distinct();
     }

@@ -98,15 +98,13 @@ class FirstRecordsTest extends SpanSinkKit<KafkaBroker> {
             results.add(push);
             pushers.add(Thread.startVirtualThread(push));
         }
-        until(
-                () ->
-                        pushers.stream()
-                                        .map(Thread::getState)
-                                        .allMatch(
-                                                state ->
-                                                        state == Thread.State.TIMED_WAITING
-                                                                || state == Thread.State.TERMINATED)
-                                && clients.haveSentAll());
+        until(() ->
+                pushers.stream()
+                                .map(Thread::getState)
+                                .allMatch(state ->
+                                        state == Thread.State.TIMED_WAITING
+                                                || state == Thread.State.TERMINATED)
+                        && clients.haveSentAll());
     }
 
     private static final class ObservedClients implements KafkaClients {

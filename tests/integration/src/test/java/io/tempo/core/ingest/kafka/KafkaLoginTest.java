@@ -103,17 +103,14 @@ class KafkaLoginTest {
         try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             server.bind(UnixDomainSocketAddress.of(socket));
             Thread.startVirtualThread(
-                    new FutureTask<>(
-                            () -> {
-                                while (true) {
-                                    try (SocketChannel client = server.accept()) {
-                                        client.read(ByteBuffer.allocate(1_000));
-                                        client.write(
-                                                UTF_8.encode(
-                                                        "HTTP/1.1 200 OK\r\n\r\n" + json(3_600)));
-                                    }
-                                }
-                            }));
+                    new FutureTask<>(() -> {
+                        while (true) {
+                            try (SocketChannel client = server.accept()) {
+                                client.read(ByteBuffer.allocate(1_000));
+                                client.write(UTF_8.encode("HTTP/1.1 200 OK\r\n\r\n" + json(3_600)));
+                            }
+                        }
+                    }));
             try (Admin admin = withToken("http_socket_path: " + socket)) {
                 assertThat(signIn(admin)).isEqualTo("signed in");
             }

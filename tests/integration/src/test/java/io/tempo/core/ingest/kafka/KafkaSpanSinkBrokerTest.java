@@ -106,30 +106,28 @@ class KafkaSpanSinkBrokerTest extends SpanSinkKit<KafkaBroker> {
             for (int t = 0; t < 8; t++) {
                 int first = 1 + t * 1_000;
                 pushers.add(
-                        Thread.startVirtualThread(
-                                () -> {
-                                    try {
-                                        for (int push = 0; push < 20; push++) {
-                                            // Every other one is too large in all partitions.
-                                            int bytes = push % 2 == 0 ? 30_000 : 10;
-                                            ScopeSpans.Builder scope = ScopeSpans.newBuilder();
-                                            for (int i = 0; i < 20; i++) {
-                                                int id = first + 20 * push + i;
-                                                scope.addSpans(span(id, id, bytes));
-                                            }
-                                            PushResult result =
-                                                    sink.push(
-                                                            TENANT,
-                                                            OtlpScanner.scan(
-                                                                    request(scope).toByteArray()));
-                                            if (!result.equals(PushResult.ALL_STORED)) {
-                                                wrong.add(result);
-                                            }
-                                        }
-                                    } catch (Exception e) {
-                                        wrong.add(e);
+                        Thread.startVirtualThread(() -> {
+                            try {
+                                for (int push = 0; push < 20; push++) {
+                                    // Every other one is too large in all partitions.
+                                    int bytes = push % 2 == 0 ? 30_000 : 10;
+                                    ScopeSpans.Builder scope = ScopeSpans.newBuilder();
+                                    for (int i = 0; i < 20; i++) {
+                                        int id = first + 20 * push + i;
+                                        scope.addSpans(span(id, id, bytes));
                                     }
-                                }));
+                                    PushResult result =
+                                            sink.push(
+                                                    TENANT,
+                                                    OtlpScanner.scan(request(scope).toByteArray()));
+                                    if (!result.equals(PushResult.ALL_STORED)) {
+                                        wrong.add(result);
+                                    }
+                                }
+                            } catch (Exception e) {
+                                wrong.add(e);
+                            }
+                        }));
             }
             for (Thread pusher : pushers) {
                 pusher.join();
@@ -155,22 +153,21 @@ class KafkaSpanSinkBrokerTest extends SpanSinkKit<KafkaBroker> {
             for (int t = 0; t < 8; t++) {
                 long first = 1 + t * 1_000_000L;
                 pushers.add(
-                        Thread.startVirtualThread(
-                                () -> {
-                                    for (long id = first; !stop.get(); id++) {
-                                        try {
-                                            sink.push(TENANT, batch(id, id));
-                                            acknowledged.add(id);
-                                        } catch (IngestBackpressureException e) {
-                                            refused.incrementAndGet();
-                                        } catch (Throwable e) {
-                                            synchronized (unexpected) {
-                                                unexpected.add(e);
-                                            }
-                                            return;
-                                        }
+                        Thread.startVirtualThread(() -> {
+                            for (long id = first; !stop.get(); id++) {
+                                try {
+                                    sink.push(TENANT, batch(id, id));
+                                    acknowledged.add(id);
+                                } catch (IngestBackpressureException e) {
+                                    refused.incrementAndGet();
+                                } catch (Throwable e) {
+                                    synchronized (unexpected) {
+                                        unexpected.add(e);
                                     }
-                                }));
+                                    return;
+                                }
+                            }
+                        }));
             }
             until(() -> acknowledged.size() > 500);
             broker.kill();
@@ -219,16 +216,15 @@ class KafkaSpanSinkBrokerTest extends SpanSinkKit<KafkaBroker> {
                 for (int t = 0; t < 32; t++) {
                     long id = t + 1L;
                     pushers.add(
-                            Thread.startVirtualThread(
-                                    () -> {
-                                        try {
-                                            sink.push(TENANT, batch(id, id));
-                                        } catch (Exception e) {
-                                            synchronized (failures) {
-                                                failures.add(e);
-                                            }
-                                        }
-                                    }));
+                            Thread.startVirtualThread(() -> {
+                                try {
+                                    sink.push(TENANT, batch(id, id));
+                                } catch (Exception e) {
+                                    synchronized (failures) {
+                                        failures.add(e);
+                                    }
+                                }
+                            }));
                 }
                 for (Thread pusher : pushers) {
                     pusher.join();

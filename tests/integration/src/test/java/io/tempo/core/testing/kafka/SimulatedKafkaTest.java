@@ -33,19 +33,18 @@ class SimulatedKafkaTest {
             AtomicReference<Exception> end = new AtomicReference<>();
             CountDownLatch joined = new CountDownLatch(1);
             Thread process =
-                    Thread.startVirtualThread(
-                            () -> {
-                                try (var member = SteppedKafkaTest.member(kafka, "killed")) {
-                                    while (true) {
-                                        member.poll(Duration.ofMillis(50));
-                                        if (member.assignment().size() == 2) {
-                                            joined.countDown();
-                                        }
-                                    }
-                                } catch (KafkaException e) {
-                                    end.set(e);
+                    Thread.startVirtualThread(() -> {
+                        try (var member = SteppedKafkaTest.member(kafka, "killed")) {
+                            while (true) {
+                                member.poll(Duration.ofMillis(50));
+                                if (member.assignment().size() == 2) {
+                                    joined.countDown();
                                 }
-                            });
+                            }
+                        } catch (KafkaException e) {
+                            end.set(e);
+                        }
+                    });
             joined.await();
             kafka.kill("killed");
             process.join();
@@ -54,11 +53,10 @@ class SimulatedKafkaTest {
                 other.poll(Duration.ofMillis(50));
                 assertThat(other.assignment()).isEmpty();
                 kafka.advance(Duration.ofMinutes(1));
-                KafkaContract.await(
-                        () -> {
-                            other.poll(Duration.ofMillis(50));
-                            return other.assignment().size() == 2;
-                        });
+                KafkaContract.await(() -> {
+                    other.poll(Duration.ofMillis(50));
+                    return other.assignment().size() == 2;
+                });
             }
         }
     }

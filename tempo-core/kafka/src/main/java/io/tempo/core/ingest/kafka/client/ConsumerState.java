@@ -40,12 +40,11 @@ final class ConsumerState {
     }
 
     void remove(Collection<TopicPartition> partitions) {
-        partitions.forEach(
-                partition -> {
-                    assigned.remove(partition);
-                    paused.remove(partition);
-                    positions.remove(partition);
-                });
+        partitions.forEach(partition -> {
+            assigned.remove(partition);
+            paused.remove(partition);
+            positions.remove(partition);
+        });
     }
 
     /** Replaces the assignment. Partitions that stay keep their state. */

@@ -119,12 +119,11 @@ final class RequestTimeout {
     private static Map<String, Double> byConnection(
             Map<MetricName, ? extends Metric> metrics, String name) {
         Map<String, Double> values = new HashMap<>();
-        metrics.forEach(
-                (id, metric) -> {
-                    if (id.name().equals(name) && id.group().equals("consumer-node-metrics")) {
-                        values.put(id.tags().get("node-id"), (Double) metric.metricValue());
-                    }
-                });
+        metrics.forEach((id, metric) -> {
+            if (id.name().equals(name) && id.group().equals("consumer-node-metrics")) {
+                values.put(id.tags().get("node-id"), (Double) metric.metricValue());
+            }
+        });
         return values;
     }
 }

@@ -126,10 +126,8 @@ final class RenewingClientsTest implements ConsumerRebalanceListener {
                 () -> {
                     kafka.advance(Duration.ofMillis(200));
                     consumer.poll(Duration.ZERO)
-                            .forEach(
-                                    record ->
-                                            records.add(
-                                                    record.partition() + "@" + record.offset()));
+                            .forEach(record ->
+                                    records.add(record.partition() + "@" + record.offset()));
                     return !records.isEmpty();
                 });
         return records;

@@ -102,15 +102,13 @@ public final class DelaySignal implements Signal {
     @Override
     public Limits limitsAt(int step) {
         List<Judged> judged = new ArrayList<>();
-        series.forEach(
-                (key, one) -> {
-                    if (one.stored(step - TimeGrid.USUAL, step) >= LEAST_REQUESTS) {
-                        RequestSums middle = one.median(step - TimeGrid.USUAL, step);
-                        double median =
-                                key.kind().sizeOf(middle.meanCalls(), 1000 * middle.meanMillis());
-                        judged.add(new Judged(key, one, bucketOf(factor, median)));
-                    }
-                });
+        series.forEach((key, one) -> {
+            if (one.stored(step - TimeGrid.USUAL, step) >= LEAST_REQUESTS) {
+                RequestSums middle = one.median(step - TimeGrid.USUAL, step);
+                double median = key.kind().sizeOf(middle.meanCalls(), 1000 * middle.meanMillis());
+                judged.add(new Judged(key, one, bucketOf(factor, median)));
+            }
+        });
         return judged.size() == 1
                 ? judged.getFirst()
                 : new BucketLimits(

@@ -31,20 +31,18 @@ final class RareOperations {
                 Map<Long, Long> hours =
                         requestsByHour.computeIfAbsent(nameOf(key), _ -> new HashMap<>());
                 term.cells()
-                        .accept(
-                                (step, _, requests, _, _) ->
-                                        hours.merge(
-                                                step * term.stepSeconds() / HOUR_SECONDS,
-                                                requests,
-                                                Long::sum));
+                        .accept((step, _, requests, _, _) ->
+                                hours.merge(
+                                        step * term.stepSeconds() / HOUR_SECONDS,
+                                        requests,
+                                        Long::sum));
             }
         }
         endpoints
                 .keySet()
-                .removeIf(
-                        name ->
-                                requestsByHour.get(name).values().stream()
-                                        .anyMatch(requests -> requests >= LEAST_REQUESTS));
+                .removeIf(name ->
+                        requestsByHour.get(name).values().stream()
+                                .anyMatch(requests -> requests >= LEAST_REQUESTS));
     }
 
     /** The choice between several routes must not depend on the order of the blocks. */

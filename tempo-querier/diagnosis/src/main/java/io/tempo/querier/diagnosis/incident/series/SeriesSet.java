@@ -131,12 +131,11 @@ public final class SeriesSet {
 
     private static Stream<Term> termsOf(RouteSeries series) {
         return IntStream.range(0, series.keys().size())
-                .mapToObj(
-                        number ->
-                                new Term(
-                                        series.keys().get(number),
-                                        series.stepSeconds(),
-                                        visitor -> series.forEach(number, visitor)));
+                .mapToObj(number ->
+                        new Term(
+                                series.keys().get(number),
+                                series.stepSeconds(),
+                                visitor -> series.forEach(number, visitor)));
     }
 
     private static Map<SeriesKey, List<Term>> indexed(List<Term> all, Streams streams) {
@@ -179,14 +178,13 @@ public final class SeriesSet {
                 name,
                 _ -> {
                     Map<SeriesKey, List<Term>> own = new LinkedHashMap<>();
-                    terms.forEach(
-                            (key, all) -> {
-                                for (Term term : all) {
-                                    if (term.key.deployment().environment().equals(name)) {
-                                        own.computeIfAbsent(key, _ -> new ArrayList<>()).add(term);
-                                    }
-                                }
-                            });
+                    terms.forEach((key, all) -> {
+                        for (Term term : all) {
+                            if (term.key.deployment().environment().equals(name)) {
+                                own.computeIfAbsent(key, _ -> new ArrayList<>()).add(term);
+                            }
+                        }
+                    });
                     return new SeriesSet(grid, own, streams, memory, this, name);
                 });
     }
@@ -336,23 +334,20 @@ public final class SeriesSet {
      */
     public Map<SeriesKey, Integer> byStoredKey(Map<SeriesKey, Integer> buckets) {
         Map<SeriesKey, Integer> stored = new HashMap<>(buckets);
-        buckets.forEach(
-                (key, bucket) ->
-                        termsOf(List.of(key))
-                                .forEach(term -> stored.put(term.key.pooled(), bucket)));
+        buckets.forEach((key, bucket) ->
+                termsOf(List.of(key)).forEach(term -> stored.put(term.key.pooled(), bucket)));
         return stored;
     }
 
     private void add(Term term, int shift, TimeSeries.Builder sum) {
         double weight = term.key.adjustedCount();
-        term.cells.accept(
-                (stored, bucket, requests, calls, micros) -> {
-                    int step = grid.stepOf(stored * term.stepSeconds);
-                    if (step >= 0 && step < grid.steps()) {
-                        int shifted = Math.clamp(bucket + shift, 0, RouteSeries.BUCKETS - 1);
-                        sum.add(step, shifted, weight, requests, calls, micros);
-                    }
-                });
+        term.cells.accept((stored, bucket, requests, calls, micros) -> {
+            int step = grid.stepOf(stored * term.stepSeconds);
+            if (step >= 0 && step < grid.steps()) {
+                int shifted = Math.clamp(bucket + shift, 0, RouteSeries.BUCKETS - 1);
+                sum.add(step, shifted, weight, requests, calls, micros);
+            }
+        });
     }
 
     /**

@@ -151,13 +151,12 @@ final class Streams {
         for (Term term : terms) {
             if (test.test(term.key())) {
                 term.cells()
-                        .accept(
-                                (stored, _, requests, _, _) -> {
-                                    int step = grid.stepOf(stored * term.stepSeconds());
-                                    if (step >= 0 && step < counts.length) {
-                                        counts[step] += requests;
-                                    }
-                                });
+                        .accept((stored, _, requests, _, _) -> {
+                            int step = grid.stepOf(stored * term.stepSeconds());
+                            if (step >= 0 && step < counts.length) {
+                                counts[step] += requests;
+                            }
+                        });
             }
         }
         return counts;
