@@ -79,7 +79,7 @@ public final class ImageLibraries {
                             + File.pathSeparator
                             + System.getProperty("java.library.path"));
         }
-        return options;
+        return List.copyOf(options);
     }
 
     /** Those for this processor, which each library spells in its own way. */

@@ -213,26 +213,26 @@ class ArchitectureTest {
     /** Raise a budget only with a reason in the commit message, and lower it when code goes. */
     @ParameterizedTest
     @CsvSource(textBlock = """
-            benchmarks, 6540
+            benchmarks, 6503
             tempo-app, 16806
             tempo-backend, 8706
-            tempo-blockbuilder, 2236
-            tempo-core/cloud, 3584
-            tempo-core/config, 6052
+            tempo-blockbuilder, 2235
+            tempo-core/cloud, 3583
+            tempo-core/config, 6044
             tempo-core/index, 14072
-            tempo-core/kafka, 5792
+            tempo-core/kafka, 5783
             tempo-core/model, 12555
-            tempo-core/peers, 1854
-            tempo-core/runtime, 5602
+            tempo-core/peers, 1843
+            tempo-core/runtime, 5573
             tempo-core/storage, 22509
-            tempo-core/traceql, 22642
-            tempo-distributor, 6565
-            tempo-junit, 1115
-            tempo-livestore, 7909
-            tempo-metricsgen, 7665
+            tempo-core/traceql, 22607
+            tempo-distributor, 6517
+            tempo-junit, 1107
+            tempo-livestore, 7908
+            tempo-metricsgen, 7640
             tempo-querier/api, 8100
-            tempo-querier/diagnosis, 16261
-            tempo-querier/engine, 20828
+            tempo-querier/diagnosis, 16243
+            tempo-querier/engine, 20806
             tempo-ui, 17998
             """)
     void aModuleStaysWithinItsLinesOfCode(String module, long budget) throws IOException {

@@ -77,7 +77,7 @@ final class Diagnosis {
             }
             missing.ifPresent(key -> warnings.add("The spans of this test have " + key));
         }
-        return warnings;
+        return List.copyOf(warnings);
     }
 
     /** {@code 1 trace}, {@code 2 traces}. */

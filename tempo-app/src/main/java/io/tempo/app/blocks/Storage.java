@@ -84,7 +84,7 @@ public record Storage(BlockStore blocks, StorageConfig.Trace config) implements 
             }
         }
         if (named == null) {
-            return tenants;
+            return List.copyOf(tenants);
         }
         throw new CommandFailedException(
                 tenants.isEmpty()

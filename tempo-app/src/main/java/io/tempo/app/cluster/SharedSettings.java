@@ -83,7 +83,7 @@ public final class SharedSettings {
             String poll = GoDuration.format(config.storage().trace().blocklistPoll());
             settings.add(setting(Subject.POLL, "storage.trace.blocklist_poll", poll));
         }
-        return settings;
+        return List.copyOf(settings);
     }
 
     private static List<Setting> bucket(StorageConfig.Trace trace) {

@@ -74,7 +74,7 @@ record SpanCounts(ServiceTotals totals, Map<Discard, Double> discarded) {
                     }
                 });
         rates.sort(Comparator.comparingDouble(ServiceRate::getBytes).reversed());
-        return rates;
+        return List.copyOf(rates);
     }
 
     /**

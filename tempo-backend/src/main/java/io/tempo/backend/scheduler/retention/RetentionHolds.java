@@ -374,7 +374,7 @@ public final class RetentionHolds {
                 affected.add(block);
             }
         }
-        return affected;
+        return List.copyOf(affected);
     }
 
     /** The live blocks that a hold keeps {@code trace_retention} from rewriting. */

@@ -276,7 +276,7 @@ public final class PrometheusServer implements AutoCloseable {
             JsonNode value = series.path(series.has("histogram") ? "histogram" : "value");
             samples.add(sample(labels(series.path("metric")), value));
         }
-        return samples;
+        return List.copyOf(samples);
     }
 
     /** A pair of a time in seconds and a value, which is a text or an object. */

@@ -44,6 +44,6 @@ final class HandledExceptions {
                 distinct.add(row);
             }
         }
-        return distinct;
+        return List.copyOf(distinct);
     }
 }

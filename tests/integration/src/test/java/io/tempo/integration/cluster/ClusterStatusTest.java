@@ -79,7 +79,7 @@ class ClusterStatusTest {
                 Eventually.value(
                         "a new frontend knows nothing",
                         () -> tempo("status"),
-                        said -> said.out().contains("version 0.11"));
+                        said -> said.out().contains("No report has arrived"));
         // On a slow machine, it has been without a querier for 30 s by now.
         assertThat(first.code()).isEqualTo(first.out().startsWith("Degraded") ? 3 : 4);
         startOthers();

@@ -25,7 +25,8 @@ final class DataSize {
     private DataSize() {}
 
     /**
-     * @return bytes
+     * Returns the size in bytes.
+     *
      * @throws IllegalArgumentException with the reason
      */
     static long parse(String text) {

@@ -29,6 +29,7 @@ import org.apache.kafka.common.errors.RetriableException;
 
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -241,7 +242,7 @@ public final class SpanLogAdmin implements AutoCloseable {
                 .forEach(p ->
                         offsets.put(
                                 p, answers.partitionResult(p).thenApply(SpanLogAdmin::withEpoch)));
-        return offsets;
+        return Collections.unmodifiableMap(offsets);
     }
 
     private static OffsetAndMetadata withEpoch(ListOffsetsResult.ListOffsetsResultInfo found) {
@@ -291,7 +292,7 @@ public final class SpanLogAdmin implements AutoCloseable {
                 offsets.put(partition.partition(), offset);
             }
         });
-        return offsets;
+        return Collections.unmodifiableMap(offsets);
     }
 
     /** The members of a group; empty if there is no such group. */
@@ -332,7 +333,7 @@ public final class SpanLogAdmin implements AutoCloseable {
                     .topicPartitions()
                     .forEach(partition -> ownerless.remove(partition.partition()));
         }
-        return ownerless;
+        return Collections.unmodifiableSet(ownerless);
     }
 
     /** Removes the static membership of an instance, whether or not it is running. */

@@ -274,7 +274,7 @@ final class FetchPositions {
             position.epoch = Optional.of(batch.epoch());
             position.checkedBy = log.epoch();
         }
-        return records;
+        return List.copyOf(records);
     }
 
     private boolean hasSameEpochs(TopicPartition partition, Position position, PartitionLog log) {

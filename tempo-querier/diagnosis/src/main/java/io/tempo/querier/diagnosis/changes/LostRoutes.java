@@ -78,7 +78,7 @@ final class LostRoutes {
                                 NodeCalls.typical(own)));
             }
         }
-        return lost;
+        return List.copyOf(lost);
     }
 
     private static Map<TraceId, String> pathsOf(List<NodeCalls> requests, ComparedSamples sides)

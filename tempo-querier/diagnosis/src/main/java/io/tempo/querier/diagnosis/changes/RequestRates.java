@@ -75,7 +75,7 @@ final class RequestRates {
                                 NodeCalls.typical(root.visits(CURRENT))));
             }
         }
-        return found;
+        return List.copyOf(found);
     }
 
     /** Returns the share of a root operation's requests that is in the sample. */
