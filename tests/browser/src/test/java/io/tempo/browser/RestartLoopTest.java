@@ -156,6 +156,7 @@ class RestartLoopTest extends WithEmptyServer {
         browser.see(".sides", "");
         browser.click(".against option", "the previous run");
         browser.see(".note", "no two runs");
+        browser.awaitIdle();
         assertThat(browser.count(".sides")).isZero();
 
         browser.click(".against option", "yesterday");

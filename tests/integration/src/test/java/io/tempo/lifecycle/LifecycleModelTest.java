@@ -245,7 +245,7 @@ class LifecycleModelTest {
     @FullSuite
     void spooledSectionsKeepAllPromises() throws IOException {
         check(
-                "MICROSERVICES,2,PUSH_EVEN_TRAFFIC:1,RETRY,CRASH_DURING_WRITES:1,CHECK_AT_REST",
+                "MICROSERVICES,1,PUSH_BURST:1,RETRY,CRASH_DURING_WRITES:1,CHECK_AT_REST",
                 SPOOLED_SECTION);
     }
 
@@ -393,7 +393,7 @@ class LifecycleModelTest {
     void overtakenBlockBuilderLeavesNoRedactedSpans() throws IOException {
         check(
                 "MICROSERVICES,104,FOLLOW:372,RETRY:947,LOSE_A_META:103,"
-                        + "PAUSE_BLOCK_BUILDER:367,RUN_SOME_STEPS:674,QUERY:29,RUN_MINUTES:9,"
+                        + "PAUSE_BLOCK_BUILDER:368,RUN_SOME_STEPS:674,QUERY:29,RUN_MINUTES:9,"
                         + "PUSH_WITH_WRONG_TIME:887,PASS_HOURS:973",
                 BLOCK_BUILDER_OVERTAKEN,
                 FINISHED_REDACTIONS);
@@ -478,7 +478,7 @@ class LifecycleModelTest {
     void outageAfterCrashDelaysRewritesByADay() throws IOException {
         check(
                 "MICROSERVICES,1020248,PRODUCE_BACKLOG:470,PASS_HOURS:398,"
-                        + "CRASH_DURING_WRITES:665,PASS_DAYS:55",
+                        + "CRASH_DURING_WRITES:666,PASS_DAYS:55",
                 CRASH_IN_LONG_TICK,
                 DELAYED_DELETION);
     }

@@ -17,10 +17,14 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.InvalidKeyException;
 import java.security.KeyFactory;
+import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAKey;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.List;
 import java.util.regex.MatchResult;
@@ -94,8 +98,13 @@ public record PemSource(String name, String pem) {
         PKCS8EncodedKeySpec encoded = key.privateKey();
         try {
             // Java's TLS needs the key in Java's own classes.
-            String type = chain.getFirst().getPublicKey().getAlgorithm();
-            return TlsKeyPair.of(KeyFactory.getInstance(type).generatePrivate(encoded), chain);
+            PublicKey known = chain.getFirst().getPublicKey();
+            PrivateKey parsed = KeyFactory.getInstance(known.getAlgorithm()).generatePrivate(encoded);
+            // Armeria checks the pair, except for RSA keys that are restricted to some PSS parameters.
+            if (known instanceof RSAKey rsa && !rsa.getModulus().equals(((RSAKey) parsed).getModulus())) {
+                throw new InvalidKeyException("the moduli differ");
+            }
+            return TlsKeyPair.of(parsed, chain);
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(key.name + " is not the key of " + certificate.name, e);
         }

@@ -48,6 +48,9 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
+import java.security.spec.MGF1ParameterSpec;
+import java.security.spec.PSSParameterSpec;
+import java.security.spec.RSAKeyGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
@@ -103,6 +106,25 @@ final class KeyFormsTest {
             assertThatThrownBy(() -> client(other, keyFile))
                     .hasMessageContaining("is not the key of");
         }
+    }
+
+    @Test
+    void aKeyThatIsRestrictedToPssMustAlsoBeThatOfItsCertificate() throws Exception {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("RSASSA-PSS");
+        var pss = new PSSParameterSpec("SHA-384", "MGF1", MGF1ParameterSpec.SHA384, 48, 1);
+        generator.initialize(new RSAKeyGenParameterSpec(2048, RSAKeyGenParameterSpec.F4, pss));
+        KeyPair pair = generator.generateKeyPair();
+        KeyPair signed = new KeyPair(pair.getPublic(), generate("EC").getPrivate());
+        PemSource certificate = new PemSource("cert", certificateOf(signed));
+        PemSource own = new PemSource("own", pem(new JcaPKCS8Generator(pair.getPrivate(), null)));
+        PemSource other =
+                new PemSource(
+                        "other",
+                        pem(new JcaPKCS8Generator(generator.generateKeyPair().getPrivate(), null)));
+
+        assertThat(PemSource.identity(certificate, own).privateKey()).isEqualTo(pair.getPrivate());
+        assertThatThrownBy(() -> PemSource.identity(certificate, other))
+                .hasMessage("other is not the key of cert");
     }
 
     @Test
