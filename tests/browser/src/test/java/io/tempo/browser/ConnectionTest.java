@@ -107,6 +107,12 @@ class ConnectionTest {
         browser.open(gateway.address("/ui/?p=explore&start=%d&end=%d".formatted(end - 900, end)));
         browser.see(".groups tbody", "web");
         browser.awaitAnswer("/Errors-");
+        // The files that it imports may still be loading.
+        browser.measure(
+                """
+                const files = performance.getEntriesByType('resource').map(({ name }) => name);
+                import(files.find(name => name.includes('/Errors-'))).then(() => arguments[0]([]));
+                """);
         browser.awaitIdle();
         gateway.close();
         browser.click("button.run", "Show");
