@@ -48,7 +48,7 @@ public final class ThreadInterceptors {
     // ---- periodic tasks and thread pools ----
 
     @Intercepts(PERIODIC)
-    public static void start(PeriodicTask task, Supplier<Duration> interval) {
+    public static void start(PeriodicTask task, Supplier<Duration> interval, Duration cooldown) {
         process().repeat(task, interval);
     }
 
@@ -153,13 +153,6 @@ public final class ThreadInterceptors {
     public static void sleep(Duration time) {
         Coroutine.current().yieldFor(time);
     }
-
-    /** In real time, this pause would slow each tick, and let other threads add to its cost. */
-    @Intercepts(
-            value = "java.lang.Thread",
-            member = "sleep",
-            in = "io.tempo.core.ingest.kafka.PartitionOwners")
-    public static void skipPause(Duration time) {}
 
     /** A live-store that stops waits for its uploads to be retried. */
     @Intercepts(value = "java.lang.Thread", member = "sleep", in = "io.tempo.livestore.LiveStore")

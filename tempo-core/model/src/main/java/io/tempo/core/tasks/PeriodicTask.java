@@ -68,8 +68,17 @@ public final class PeriodicTask implements AutoCloseable {
 
     /** As {@link #start(Duration)}, with an interval that is computed before each wait. */
     public void start(Supplier<Duration> interval) {
+        start(interval, Duration.ZERO);
+    }
+
+    /**
+     * As {@link #start(Supplier)}, for a task that can be woken more often than it should run.
+     *
+     * @param cooldown follows each run, before the interval; {@link #wake} does not shorten it
+     */
+    public void start(Supplier<Duration> interval, Duration cooldown) {
         // A platform thread, so that busy virtual threads delay no heartbeat.
-        thread = Thread.ofPlatform().daemon().name(name).start(() -> repeat(interval));
+        thread = Thread.ofPlatform().daemon().name(name).start(() -> repeat(interval, cooldown));
     }
 
     /** Ends the current or next wait of the thread, so that a run begins without delay. */
@@ -77,7 +86,7 @@ public final class PeriodicTask implements AutoCloseable {
         wakeUps.release();
     }
 
-    private void repeat(Supplier<Duration> interval) {
+    private void repeat(Supplier<Duration> interval, Duration cooldown) {
         while (!closed) {
             try {
                 long nanos = TimeUnit.NANOSECONDS.convert(interval.get());
@@ -85,6 +94,7 @@ public final class PeriodicTask implements AutoCloseable {
                 wakeUps.drainPermits();
                 if (!closed) {
                     runOnce();
+                    Thread.sleep(cooldown);
                 }
             } catch (InterruptedException | OutOfMemoryError e) {
                 // Only closing ends the task. Logging a failure can run out of memory as well.

@@ -92,4 +92,26 @@ class PeriodicTaskTest {
         Eventually.until("the run is interrupted", interrupted::get);
         assertThat(failures()).isZero();
     }
+
+    @Test
+    void wakingDoesNotShortenTheCooldown() {
+        AtomicReference<PeriodicTask> self = new AtomicReference<>();
+        AtomicReference<Thread> thread = new AtomicReference<>();
+        try (PeriodicTask task =
+                task(() -> {
+                    runs.incrementAndGet();
+                    self.get().wake();
+                    thread.set(Thread.currentThread());
+                })) {
+            self.set(task);
+            task.start(() -> Duration.ZERO, Duration.ofDays(1));
+            Eventually.until(
+                    "it pauses after a run",
+                    () ->
+                            thread.get() != null
+                                    && thread.get().getState() == Thread.State.TIMED_WAITING);
+            assertThat(runs).hasValue(1);
+        }
+        assertThat(thread.get().isAlive()).isFalse();
+    }
 }

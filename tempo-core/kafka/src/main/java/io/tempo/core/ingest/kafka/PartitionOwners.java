@@ -33,7 +33,7 @@ public final class PartitionOwners implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(PartitionOwners.class);
 
     private static final Duration INTERVAL = Duration.ofSeconds(2);
-    private static final Duration SHORTEST_INTERVAL = Duration.ofMillis(200);
+    private static final Duration COOLDOWN = Duration.ofMillis(200);
     private static final Duration LONGEST_BACKOFF = Duration.ofSeconds(10);
     private static final Duration ANSWER_TIME = Duration.ofSeconds(5);
 
@@ -69,7 +69,7 @@ public final class PartitionOwners implements AutoCloseable {
         this.settings = KafkaClientSettings.admin(kafka, ANSWER_TIME);
         ConsumerGroups.isLiveStores(kafka, ""); // complains now, not in the background
         this.refresher = new PeriodicTask("partition-owners", "finding the live-stores failed", metrics, this::refreshOrBackOff);
-        refresher.start(() -> pause);
+        refresher.start(() -> pause, COOLDOWN);
     }
 
     /** What was found out last. */
@@ -104,8 +104,7 @@ public final class PartitionOwners implements AutoCloseable {
             }
             refresh(session.admin());
             backoff.succeeded();
-            pause = INTERVAL.minus(SHORTEST_INTERVAL);
-            Thread.sleep(SHORTEST_INTERVAL); // however often queries ask for a refresh
+            pause = INTERVAL.minus(COOLDOWN);
             return;
         } catch (ExecutionException | KafkaException e) {
             problem(e.getCause() == null ? e : e.getCause());
