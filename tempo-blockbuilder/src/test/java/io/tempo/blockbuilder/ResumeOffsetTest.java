@@ -491,6 +491,21 @@ final class ResumeOffsetTest {
         assertThat(truncatedRecords()).isZero();
     }
 
+    /** Without a tick, live-stores would keep the last section of a quiet partition forever. */
+    @Test
+    void aTickThatKafkaHasLostIsWrittenAgain() throws Exception {
+        builder.write(1, 2);
+        builder.run();
+        kafka.damage("spans-0", BatchDamage.CUT, 2);
+
+        builder.run();
+        builder.run();
+
+        assertThat(builder.metrics.counter("tempo_block_builder_ticks_total").count()).isEqualTo(2);
+        assertThat(builder.checkpoint().idleEnd()).as("after the new tick").isEqualTo(3);
+        assertThat(builder.storedSpans()).containsExactly(1L, 2L);
+    }
+
     @Test
     void idleEndOfTheCheckpointGetsTheEpochOfANewLeader() throws Exception {
         builder.write(1, 2);
