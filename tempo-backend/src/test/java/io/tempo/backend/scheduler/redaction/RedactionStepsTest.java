@@ -15,6 +15,7 @@ import io.tempo.backend.job.TraceSelector;
 import io.tempo.backend.redaction.Redaction;
 import io.tempo.backend.redaction.Redaction.State;
 import io.tempo.backend.redaction.RedactionSelectors;
+import io.tempo.backend.scheduler.state.BlockFailure;
 import io.tempo.backend.scheduler.state.SchedulerKit;
 import io.tempo.core.block.BlockMeta;
 import io.tempo.core.block.BlockSpec;
@@ -198,6 +199,49 @@ final class RedactionStepsTest {
         redactions.run();
 
         assertThat(redactions.redaction().warning()).contains("the block list is incomplete");
+    }
+
+    /** Excludes a block from jobs for a minute. */
+    private void failAJobOn(BlockMeta block) throws IOException {
+        BlockFailure failure =
+                BlockFailure.after(null, TENANT, block.blockId(), kit.clock.instant(), "damaged");
+        kit.stateStore.change(state -> state.with(List.of(failure)));
+    }
+
+    @Test
+    void aDryRunLeavesOutABlockWhoseJobHasFailedWithAWarning() throws IOException {
+        BlockMeta block = kit.block();
+        failAJobOn(block);
+        redactions.submit(BY_ID, true);
+
+        redactions.maintain();
+
+        assertThat(redactions.state()).isEqualTo(State.DONE);
+        assertThat(redactions.redaction().warning()).contains(block.blockId() + ": damaged");
+    }
+
+    @Test
+    void aDryRunWaitsForABlockWhoseJobIsDueAgain() throws IOException {
+        failAJobOn(kit.block());
+        kit.pass(Duration.ofMinutes(2));
+        redactions.submit(BY_ID, true);
+
+        redactions.maintain();
+
+        assertThat(redactions.state()).isEqualTo(State.REWRITING);
+    }
+
+    @Test
+    void aBlockWhoseJobHasFailedBlocksARedaction() throws IOException {
+        BlockMeta block = kit.block();
+        failAJobOn(block);
+        redactions.submit(BY_ID);
+
+        redactions.maintain();
+
+        assertThat(redactions.state()).isEqualTo(State.REWRITING);
+        assertThat(redactions.redaction().isBlocked()).isTrue();
+        assertThat(redactions.redaction().waitingFor()).contains(block.blockId().toString());
     }
 
     @Test

@@ -180,6 +180,21 @@ final class RetentionPassTest {
     }
 
     @Test
+    void aJumpOfTheClockPausesTheRetryOfAFailedDeletion() throws IOException {
+        BlockMeta old = expiredBlock();
+        kit.fail("delete", "tenant/" + old.blockId());
+        retention.runAfter(UNTIL_DUE);
+        kit.objects.heal();
+
+        kit.setClockForward(OLD);
+        retention.run();
+        assertThat(kit.hasData(old)).isTrue();
+
+        retention.runAfter(UNTIL_DUE);
+        assertThat(kit.hasData(old)).isFalse();
+    }
+
+    @Test
     void aJumpOfTheClockPrunesNoRecordOfDeletedBlocks() throws IOException {
         BlockMeta old = expiredBlock();
         retention.runAfter(UNTIL_DUE);
