@@ -100,7 +100,7 @@ public record BlockIndex(List<TraceId> lastIds) {
                 throw new IOException(name + ": block index ends before its closing brace");
             }
         } catch (JsonProcessingException e) {
-            throw new IOException(name + ": block index is not JSON: " + JsonProblem.of(e), e);
+            throw new IOException(name + ": block index: " + JsonProblem.of(e), e);
         }
         return new BlockIndex(ids);
     }

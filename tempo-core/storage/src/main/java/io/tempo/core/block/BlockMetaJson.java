@@ -91,7 +91,7 @@ public final class BlockMetaJson {
         try {
             node = Json.MAPPER.readTree(json);
         } catch (JsonProcessingException e) {
-            throw new IOException(name + " is not valid JSON: " + JsonProblem.of(e), e);
+            throw new IOException(name + ": " + JsonProblem.of(e), e);
         }
         return fromJsonNode(node, name);
     }

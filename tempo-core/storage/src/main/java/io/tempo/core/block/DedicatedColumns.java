@@ -161,8 +161,7 @@ public final class DedicatedColumns {
         try {
             node = Json.MAPPER.readTree(json);
         } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException(
-                    "dedicated columns are not JSON: " + JsonProblem.of(e), e);
+            throw new IllegalArgumentException("dedicated columns: " + JsonProblem.of(e), e);
         }
         return fromJsonNode(node);
     }

@@ -130,7 +130,7 @@ class BlockMetaJsonTest {
                 "\"s\":\"event\"|\"s\":\"link\"|dedicated column 3: unknown scope",
                 "\"n\":\"ip\"|\"n\":\"\"|dedicated column 0: a dedicated column needs a name",
                 "\"blob\"|\"huge\"|dedicated column 3: unknown option",
-                "{\"format\"|{format|is not valid JSON",
+                "{\"format\"|{format|meta.json: not valid JSON: expected",
             })
     void saysWhatIsWrong(String from, String to, String message) {
         assertThat(STORED).contains(from);

@@ -104,8 +104,7 @@ public final class UserLimits {
             }
             throw new IllegalArgumentException("expected a JSON object");
         } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException(
-                    "the document is not valid JSON: " + JsonProblem.of(e), e);
+            throw new IllegalArgumentException("the document: " + JsonProblem.of(e), e);
         } catch (IOException e) {
             throw new IllegalArgumentException("expected JSON in UTF-8: " + e.getMessage(), e);
         }

@@ -134,7 +134,7 @@ final class TenantIndexCodec {
             }
             return index;
         } catch (JsonProcessingException e) {
-            throw new DamagedBlockException(key + " is not valid JSON: " + JsonProblem.of(e), e);
+            throw new DamagedBlockException(key + ": " + JsonProblem.of(e), e);
         } catch (DamagedBlockException e) {
             throw e;
         } catch (IOException e) {
