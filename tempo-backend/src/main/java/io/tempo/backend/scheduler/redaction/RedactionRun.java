@@ -265,14 +265,13 @@ public final class RedactionRun {
         hasSearchedPins = true;
     }
 
-    /** Returns whether there were such pins; the state is then {@code rewriting} again. */
-    private boolean deletePins(Redaction redaction, Predicate<Pin> which) throws IOException {
+    /** If there were such pins, the state is {@code rewriting} again. */
+    private void deletePins(Redaction redaction, Predicate<Pin> which) throws IOException {
         stateStore.check();
         int found = pins.delete(redaction, which);
         if (found > 0) {
             change(r -> r.withFound(found));
         }
-        return found > 0;
     }
 
     private void watchLiveStores(Redaction redaction) {
@@ -474,9 +473,9 @@ public final class RedactionRun {
         if (obstacle.isEmpty() && own.purged()) {
             obstacle = parts.indexes().erase(tenant, clean);
         }
-        // A process that crashed while it was pinning may have left spans since.
-        Predicate<Pin> late = pin -> !traces.keepLaterSpans() || !pin.isCommitted();
-        if (obstacle.isEmpty() && own.purged() && !deletePins(redaction, late)) {
+        if (obstacle.isEmpty() && own.purged()) {
+            // A process that crashed while it was pinning may have left spans since.
+            deletePins(redaction, pin -> !traces.keepLaterSpans() || !pin.isCommitted());
             change(r -> round.equals(r.rewritten()) ? r.asErased() : r);
         }
         return obstacle;
