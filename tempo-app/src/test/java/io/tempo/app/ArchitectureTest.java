@@ -305,9 +305,9 @@ class ArchitectureTest {
                                                         "io.tempo.core.parquet..",
                                                         "io.tempo.core.columns",
                                                         "io.tempo.core.regex",
-"io.tempo.core.tasks",
-"io.tempo.core.model"))))
-.check(MainClasses.ALL);
+                                                        "io.tempo.core.tasks",
+                                                        "io.tempo.core.model"))))
+                .check(MainClasses.ALL);
     }
 
     /** The launcher runs on Java 17 and without the jar's other classes. */

@@ -41,12 +41,12 @@ final class GrpcReceiver extends RawUnaryGrpcService {
     }
 
     @Override
-protected void admit(MemoryAccount messages) throws RequestException {
-inlet.checkRoom(messages);
-}
+    protected void admit(MemoryAccount messages) throws RequestException {
+        inlet.checkRoom(messages);
+    }
 
-@Override
-protected HttpResponse refuse(Throwable failure) {
+    @Override
+    protected HttpResponse refuse(Throwable failure) {
         Throwable named = RequestException.namingLimit(failure, limitKey);
         return failure(inlet.failed(RequestException.of(named, log)));
     }

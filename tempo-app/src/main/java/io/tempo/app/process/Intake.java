@@ -124,7 +124,9 @@ final class Intake {
                             shell.metrics());
         }
         SpanSink counted = costs.enabled() ? usage : forwarders;
-distributor = new Distributor((tenant, batch) -> requests.pushOnce(tenant, batch, counted),
+        distributor =
+                new Distributor(
+                        (tenant, batch) -> requests.pushOnce(tenant, batch, counted),
                         tenant -> shell.tenants().ingestionLimits(tenant, distributors),
                         config,
                         shell.metrics());

@@ -27,9 +27,12 @@ class RecordsTest {
         Section section = filled(Schema.ROOT);
         Config config = Config.of(section);
 
-assertThat(config.liveStore().maxTraceIdle()).isEqualTo(section.at("live_store.max_trace_idle"));
-assertThat(config.liveStore().wal().path()).hasToString((String) section.at("live_store.wal.path"));
-assertThat(config.distributor().receivers().otlpHttp().orElseThrow().server().endpoint()).isEqualTo(section.at("distributor.receivers.otlp.protocols.http.endpoint"));
+        assertThat(config.liveStore().maxTraceIdle())
+                .isEqualTo(section.at("live_store.max_trace_idle"));
+        assertThat(config.liveStore().wal().path())
+                .hasToString((String) section.at("live_store.wal.path"));
+        assertThat(config.distributor().receivers().otlpHttp().orElseThrow().server().endpoint())
+                .isEqualTo(section.at("distributor.receivers.otlp.protocols.http.endpoint"));
     }
 
     @Test

@@ -374,10 +374,12 @@ final class QueryRun implements JobQueue.Source {
         }
 
         @Override
- public long sequence() { return position.index(); }
+        public long sequence() {
+            return position.index();
+        }
 
-@Override
-public boolean isCancelled() {
+        @Override
+        public boolean isCancelled() {
             return stopped;
         }
 

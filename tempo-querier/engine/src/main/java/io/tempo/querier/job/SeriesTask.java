@@ -38,21 +38,23 @@ public final class SeriesTask implements Task.OfTables<Answer.Series> {
     private final String query;
     private final Query parsed;
     private final MetricsPlan plan;
-private final int wholeSides;
+    private final int wholeSides;
 
     /**
      * A metrics query.
      *
      * @throws io.tempo.core.traceql.TraceQlException if the text is none
      */
-    public SeriesTask(String query, MetricsRequest request) { this(query, request, 0); }
+    public SeriesTask(String query, MetricsRequest request) {
+        this(query, request, 0);
+    }
 
-/** Likewise, with {@link #wholeSides}. */
-public SeriesTask(String query, MetricsRequest request, int wholeSides) {
+    /** Likewise, with {@link #wholeSides}. */
+    public SeriesTask(String query, MetricsRequest request, int wholeSides) {
         this.query = query;
         this.parsed = TraceQl.parseAndValidate(query);
         this.plan = MetricsPlan.of(parsed, request);
-this.wholeSides = wholeSides;
+        this.wholeSides = wholeSides;
     }
 
     public String query() {
@@ -67,7 +69,9 @@ this.wholeSides = wholeSides;
      * Which of a comparison's baseline and selection are not sampled; see {@link
      * PartialSeries#rareSides}.
      */
-public int wholeSides() { return wholeSides; }
+    public int wholeSides() {
+        return wholeSides;
+    }
 
     /** About how many stored traces the query may scan before it samples; empty for no limit. */
     public Optional<Long> scanLimit() {

@@ -83,9 +83,14 @@ public final class FrontendPullers implements AutoCloseable {
         this.runner = runner;
         var threads = Thread.ofPlatform().daemon().name("querier-", 0).factory();
         this.workers = Executors.newCachedThreadPool(threads);
-        this.refresher = new PeriodicTask("frontend-discovery", "finding query-frontends failed", metrics, this::refresh);
- refresher.start(settings.lookupInterval());
- refresher.wake();
+        this.refresher =
+                new PeriodicTask(
+                        "frontend-discovery",
+                        "finding query-frontends failed",
+                        metrics,
+                        this::refresh);
+        refresher.start(settings.lookupInterval());
+        refresher.wake();
     }
 
     /**

@@ -306,11 +306,11 @@ abstract class ClusterContract {
 
     @Test
     @Order(7)
-void thePagesAgreeOnSplitTraces() throws Exception {
-new SplitOrders().check(distributor, frontend);
-}
+    void thePagesAgreeOnSplitTraces() throws Exception {
+        new SplitOrders().check(distributor, frontend);
+    }
 
-@Test
+    @Test
     @Order(7)
     void bothFrontendsKnowAPin() throws Exception {
         try (TempoClient other = cluster.member("query-frontend-1").client()) {

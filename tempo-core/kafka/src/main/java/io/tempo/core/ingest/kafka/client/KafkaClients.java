@@ -22,31 +22,31 @@ public interface KafkaClients {
 
     private static KafkaClients direct() {
         return new KafkaClients() {
-                @Override
-                public Consumer<byte[], byte[]> consumer(Map<String, Object> settings) {
-                    return new KafkaConsumer<>(settings);
-                }
+            @Override
+            public Consumer<byte[], byte[]> consumer(Map<String, Object> settings) {
+                return new KafkaConsumer<>(settings);
+            }
 
-                @Override
-                public Producer<byte[], byte[]> producer(Map<String, Object> settings) {
-                    return new KafkaProducer<>(settings);
-                }
+            @Override
+            public Producer<byte[], byte[]> producer(Map<String, Object> settings) {
+                return new KafkaProducer<>(settings);
+            }
 
-                @Override
-                public Admin admin(Map<String, Object> settings) {
-                    return Admin.create(settings);
-}
+            @Override
+            public Admin admin(Map<String, Object> settings) {
+                return Admin.create(settings);
+            }
 
-@Override
-public List<String> unreachableBrokers(Map<String, Object> settings) {
-return UnreachableBrokers.find(settings);
-}
+            @Override
+            public List<String> unreachableBrokers(Map<String, Object> settings) {
+                return UnreachableBrokers.find(settings);
+            }
 
-@Override
-public Optional<LeaderCheck> leaderCheck(Map<String, Object> settings) {
-return Optional.of(new LeaderCheck(settings));
-}
-            };
+            @Override
+            public Optional<LeaderCheck> leaderCheck(Map<String, Object> settings) {
+                return Optional.of(new LeaderCheck(settings));
+            }
+        };
     }
 
     Consumer<byte[], byte[]> consumer(Map<String, Object> settings);
@@ -60,16 +60,20 @@ return Optional.of(new LeaderCheck(settings));
         return Optional.empty();
     }
 
-/** The addresses that brokers advertise and that do not answer, as host:port. Blocks for seconds. */
-default List<String> unreachableBrokers(Map<String, Object> settings) {
-return List.of();
-}
+    /**
+     * The addresses that brokers advertise and that do not answer, as host:port. Blocks for
+     * seconds.
+     */
+    default List<String> unreachableBrokers(Map<String, Object> settings) {
+        return List.of();
+    }
 
-/** Finds out why a client with these settings has timed out. Blocks for seconds. */
-default String explainTimeout(Map<String, Object> settings) {
-List<String> advertised = unreachableBrokers(settings);
-return advertised.isEmpty()
-? "no broker is reachable"
-: "a broker answers, but advertises %s, which is not reachable from here; correct the brokers' advertised.listeners".formatted(String.join(", ", advertised));
-}
+    /** Finds out why a client with these settings has timed out. Blocks for seconds. */
+    default String explainTimeout(Map<String, Object> settings) {
+        List<String> advertised = unreachableBrokers(settings);
+        return advertised.isEmpty()
+                ? "no broker is reachable"
+                : "a broker answers, but advertises %s, which is not reachable from here; correct the brokers' advertised.listeners"
+                        .formatted(String.join(", ", advertised));
+    }
 }
