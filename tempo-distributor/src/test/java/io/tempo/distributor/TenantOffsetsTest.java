@@ -3,13 +3,19 @@ package io.tempo.distributor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tempo.core.model.TenantId;
+import io.tempo.distributor.TenantCommit.Waiting;
 import io.tempo.distributor.TenantOffsets.Pending;
 
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** What a Kafka receiver commits of one partition, whose configured tenant is {@code bank}. */
@@ -105,6 +111,25 @@ final class TenantOffsetsTest {
         store(offer("bank", 1, true).orElseThrow());
 
         assertThat(commit().waiting()).containsOnlyKeys(TenantCommit.streamOf(""));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 5", "5, 2"})
+    void tenantsOfATextCommitThatShareAStreamResumeAtTheEarlierPosition(long one, long other) {
+        Map<Integer, String> byStream = new HashMap<>();
+        String tenant;
+        String twin;
+        do {
+            tenant = "tenant-" + byStream.size();
+            twin = byStream.putIfAbsent(TenantCommit.streamOf(tenant), tenant);
+        } while (twin == null);
+        String metadata =
+                "tenants=names_the_tenant/bank next=9 %s=%d %s=%d"
+                        .formatted(tenant, one, twin, other);
+
+        TenantCommit commit = TenantCommit.parse(new OffsetAndMetadata(2, metadata));
+
+        assertThat(commit.waiting().values()).containsExactly(new Waiting(2, List.of()));
     }
 
     @Test
