@@ -4,7 +4,7 @@
 
   <groupId>io.tempo</groupId>
   <artifactId>tempo</artifactId>
-  <version>0.12.0</version>
+  <version>0.13.0</version>
   <packaging>pom</packaging>
   <name>tempo</name>
   <description>A distributed tracing backend with the APIs, query language and block format of Grafana Tempo 3</description>

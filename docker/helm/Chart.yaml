@@ -1,5 +1,5 @@
 apiVersion: v2
 name: tempo
 description: A tracing backend in monolithic mode, with or without replicas, or in microservices mode
-version: 0.12.0
-appVersion: 0.12.0
+version: 0.13.0
+appVersion: 0.13.0

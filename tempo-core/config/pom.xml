@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.tempo</groupId>
     <artifactId>tempo-core</artifactId>
-    <version>0.12.0</version>
+    <version>0.13.0</version>
   </parent>
   <artifactId>tempo-core-config</artifactId>
   <description>The configuration: its schema, records and loader</description>

@@ -8,7 +8,7 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <tempo.version>0.12.0</tempo.version>
+    <tempo.version>0.13.0</tempo.version>
   </properties>
 
   <dependencies>

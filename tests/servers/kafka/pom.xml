@@ -5,7 +5,7 @@
   <parent>
     <groupId>io.tempo</groupId>
     <artifactId>tempo</artifactId>
-    <version>0.12.0</version>
+    <version>0.13.0</version>
     <relativePath>../../../pom.xml</relativePath>
   </parent>
   <artifactId>test-server-kafka</artifactId>
