@@ -121,7 +121,7 @@ final class ReleaseStoresTest {
             tempo.has("version4", 4);
             tempo.has("merged", 4);
             tempo.has("day", 19);
-            if (Files.exists(folder.resolve("single/store/@pins"))) {
+            if (releasesSince("0.13").anyMatch(release::equals)) {
                 assertThat(tempo.get("day", "/api/pins").at("/pins/0/pinnedUnixMs").asLong())
                         .isPositive();
                 assertThat(
