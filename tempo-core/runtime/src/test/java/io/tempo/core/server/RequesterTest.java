@@ -82,6 +82,20 @@ final class RequesterTest {
     }
 
     @Test
+    void onlyATenantsAdminOrARequestThatNeedsNoTokenPassesTheCheckForAdmins() {
+        List<Identity.Grant> grants =
+                List.of(
+                        new Identity.Grant(Set.of(SHOP), Set.of(Role.READ)),
+                        new Identity.Grant(Set.of(BANK), Set.of(Role.READ, Role.ADMIN)));
+        Requester ada = read(Optional.of(new Identity("ada", grants, "")));
+
+        assertThat(outcome(() -> ada.requireAdmin(BANK))).isEqualTo(Status.Code.OK);
+        assertThat(outcome(() -> ada.requireAdmin(SHOP))).isEqualTo(Status.Code.PERMISSION_DENIED);
+        assertThat(outcome(() -> read(Optional.empty()).requireAdmin(SHOP)))
+                .isEqualTo(Status.Code.OK);
+    }
+
+    @Test
     void aTokenWithoutTheRoleOrWithoutTenantsIsRefusedWithTheReason() {
         Identity nowhere = new Identity("ada", Set.of(), Set.of(Role.READ));
 
