@@ -85,7 +85,7 @@ public record TraceSelector(
         try {
             parsed = TraceQl.parseAndValidate(query);
         } catch (TraceQlException e) {
-            throw new IllegalArgumentException("the query " + e.getMessage(), e);
+            throw new IllegalArgumentException("the query: " + e.getMessage(), e);
         }
         if (!(parsed.body() instanceof Pipeline)) {
             throw new IllegalArgumentException("the query computes metrics and finds no traces");

@@ -30,7 +30,7 @@ record RedactionRequest(TraceSelector traces, boolean dryRun) {
     static RedactionRequest parse(byte[] body) {
         JsonNode json;
         try {
-            json = Json.MAPPER.readTree(body);
+            json = Json.STRICT.readTree(body);
         } catch (JsonProcessingException e) {
             throw new IllegalArgumentException("the body: " + JsonProblem.of(e), e);
         } catch (IOException e) {

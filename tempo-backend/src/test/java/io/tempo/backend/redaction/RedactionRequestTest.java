@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -25,6 +27,30 @@ class RedactionRequestTest {
         assertThatThrownBy(() -> parse("{\"traceIds\": [\"1f\""))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("the body: the text ends early");
+    }
+
+    /** If the rest were ignored, a dry run would delete the traces. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            textBlock =
+                    """
+                    {"traceIds": ["1f"]}, "dryRun": true} | expected the end of the text, got ','
+                    {"traceIds": ["1f"]}} | got '}'
+                    {"traceIds": ["1f"]} {"dryRun": true} | expected the end of the text, got a second value
+                    , {"traceIds": ["1f"]} | expected a value, got ','
+                    {"traceIds": ["1f"], "dryRun": true, "dryRun": false} | expected "dryRun" only once
+                    """)
+    void aBodyWithTextBesideItsValueOrARepeatedNameIsRefused(String body, String message) {
+        assertThatThrownBy(() -> parse(body))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContainingAll(message, "line 1");
+    }
+
+    @Test
+    void whiteSpaceMayFollowTheBody() {
+        assertThat(parse("{\"traceIds\": [\"1f\"], \"dryRun\": true} \r\n").dryRun()).isTrue();
     }
 
     private static RedactionRequest parse(String body) {

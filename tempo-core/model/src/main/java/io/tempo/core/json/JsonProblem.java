@@ -30,6 +30,9 @@ public record JsonProblem(String what, int line, int column) {
     /** In messages of Jackson's about the place of a value. */
     private static final Pattern VALUE = Pattern.compile("token '|expected a (valid )?value");
 
+    /** The name in Jackson's message about an object that has it twice. */
+    private static final Pattern REPEATED = Pattern.compile("Duplicate field '(.*?)' for ", Pattern.DOTALL);
+
     /** Numbers that many languages print, and JSON has not. */
     private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
@@ -71,6 +74,13 @@ public record JsonProblem(String what, int line, int column) {
         if (message.startsWith("Unrecognized character escape")) {
             return "expected a backslash within a string to be doubled, as \\\\";
         }
+        if (message.startsWith("Trailing token")) {
+            return "expected the end of the text, got a second value";
+        }
+        Matcher repeated = REPEATED.matcher(message);
+        if (repeated.lookingAt()) {
+            return "expected \"" + shortened(repeated.group(1)) + "\" only once";
+        }
         Matcher quoted = FOUND.matcher(message);
         String got = quoted.find() ? shortened(quoted.group(1)) : "";
         if (got.isEmpty()) {
@@ -104,7 +114,12 @@ public record JsonProblem(String what, int line, int column) {
     private static String expected(JsonParser parser) {
         JsonStreamContext within = parser == null ? null : parser.getParsingContext();
         if (within == null || within.inRoot()) {
-            return "a value";
+            // Other parsers read a sequence of values.
+            boolean isAfterValue =
+                    within != null
+                            && Json.STRICT.equals(parser.getCodec())
+                            && within.getEntryCount() > 1;
+            return isAfterValue ? "the end of the text" : "a value";
         }
         if (within.inArray()) {
             return "a value or the end of the list";

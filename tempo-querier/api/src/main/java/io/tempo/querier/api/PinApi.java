@@ -166,7 +166,7 @@ final class PinApi {
     private static String note(String body) throws ApiException {
         JsonNode json;
         try {
-            json = Json.MAPPER.readTree(body.isBlank() ? "{}" : body);
+            json = Json.STRICT.readTree(body.isBlank() ? "{}" : body);
         } catch (JsonProcessingException e) {
             throw ApiException.badRequest("the body: " + JsonProblem.of(e));
         }

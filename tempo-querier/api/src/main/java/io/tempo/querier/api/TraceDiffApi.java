@@ -70,7 +70,7 @@ final class TraceDiffApi {
     private static JsonNode parse(String body) throws ApiException {
         try {
             // The first one of a process takes a tenth of a second, which a start can do without.
-            JsonNode node = Json.MAPPER.readTree(body);
+            JsonNode node = Json.STRICT.readTree(body);
             if (node != null && node.isObject()) {
                 return node;
             }

@@ -2,7 +2,6 @@ package io.tempo.core.config.loader;
 
 import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -15,6 +14,7 @@ import io.tempo.core.config.schema.Schema;
 import io.tempo.core.config.schema.SchemaNode;
 import io.tempo.core.config.schema.Section;
 import io.tempo.core.config.schema.YamlNode;
+import io.tempo.core.json.Json;
 import io.tempo.core.json.JsonProblem;
 import io.tempo.core.model.GoDuration;
 
@@ -65,10 +65,7 @@ public final class UserLimits {
 
     private static final Position NOWHERE = new Position("", 0, 0);
 
-    private static final ObjectMapper JSON =
-            new ObjectMapper()
-                    .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-                    .enable(DeserializationFeature.FAIL_ON_READING_DUP_TREE_KEY);
+    private static final ObjectMapper JSON = Json.STRICT;
 
     private final ObjectNode document;
 

@@ -155,7 +155,7 @@ public final class McpServer<C> {
     private static JsonNode parse(String message) throws RpcException {
         JsonNode request;
         try {
-            request = Json.MAPPER.readTree(message);
+            request = Json.STRICT.readTree(message);
         } catch (JsonProcessingException e) {
             throw new RpcException(RpcException.PARSE_ERROR, "the message: " + JsonProblem.of(e));
         }
