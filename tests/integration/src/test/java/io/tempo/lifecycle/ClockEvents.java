@@ -116,6 +116,12 @@ final class ClockEvents {
         model.senders.clockHasJumped();
     }
 
+    void correctIfBehind() {
+        if (wrong.stream().anyMatch(machine -> machine.clockError().isNegative())) {
+            correct();
+        }
+    }
+
     void correctIfDue() {
         if (!model.now().isBefore(correction)) {
             correct();

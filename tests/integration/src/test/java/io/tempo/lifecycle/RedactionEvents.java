@@ -283,6 +283,12 @@ final class RedactionEvents {
                 && trace.spans.stream().anyMatch(redaction.selects);
     }
 
+    /** Whether an object has the query of a redaction that is not done yet. */
+    boolean isQueryOfAnOpenOne(String key) {
+        return open.stream()
+                .anyMatch(one -> key.equals("%s/%s/redaction.json".formatted(one.tenant, one.id)));
+    }
+
     boolean areOpen() {
         return !open.isEmpty();
     }

@@ -129,6 +129,8 @@ final class RetentionEvents {
     /** An operator writes minutes for days, and corrects it within the deletion delay. */
     void mistypePolicy() {
         String tenant = Model.TENANTS.getFirst();
+        // By a clock that is behind, nothing may expire at once, and so no delay begins.
+        model.clocks.correctIfBehind();
         model.pass(Duration.ofHours(2));
         model.oracle.isMistaken = true;
         model.writeOverrides(Map.of(tenant, new Policy(Duration.ofMinutes(3), List.of())));

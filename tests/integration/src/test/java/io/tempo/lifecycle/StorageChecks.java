@@ -85,6 +85,9 @@ final class StorageChecks {
         if (file.startsWith("@pins/")) {
             return model.pins.mayHave(file, span);
         }
+        if (model.redactions.isQueryOfAnOpenOne(file)) {
+            return true; // it may name a value that an earlier redaction has erased
+        }
         if (span.state == ModelSpan.State.ERASED) {
             return model.redactions.hasNotReached(file);
         }

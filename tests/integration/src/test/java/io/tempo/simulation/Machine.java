@@ -33,6 +33,11 @@ public final class Machine {
         return clock;
     }
 
+    /** How far the wall clock is ahead of the true time; negative if it is behind. */
+    public Duration clockError() {
+        return clockError;
+    }
+
     /** Sets the wall clock ahead of the true time, or behind it for a negative error. */
     public void setClockError(Duration error) {
         disk.stampNewFiles();
