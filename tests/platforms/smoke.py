@@ -73,7 +73,7 @@ def stop() -> None:
 
 
 def tempo(*arguments: str) -> str:
-    command = [*java, "-jar", jar, *arguments, "--url", url, "--tenant", "shop"]
+    command = [*java, "-jar", jar, *arguments, "--url", url, "--tenant", "shop", "--timeout", f"{PATIENCE_SECONDS}s"]
     result = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=PATIENCE_SECONDS, check=False)
     if result.returncode != 0:
         sys.exit(f"FAILED {arguments}: exit code {result.returncode}, {result.stderr.decode(errors='replace')}")
@@ -115,6 +115,7 @@ settings = {
         "max_trace_idle": "1s",
         "max_block_duration": "5s",
     },
+    "querier": {"search": {"query_timeout": f"{PATIENCE_SECONDS}s"}},
     "backend_scheduler": {"local_work_path": native(folder / "work")},
 }
 (folder / "tempo.yaml").write_text(json.dumps(settings))
