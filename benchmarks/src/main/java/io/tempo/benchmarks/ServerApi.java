@@ -170,13 +170,13 @@ final class ServerApi implements AutoCloseable {
         }
         Optional<String> partial = response.headers().firstValue("x-tempo-partial");
         JsonNode body = Json.MAPPER.readTree(response.body());
-        // A diagnosis of a long range always has limits, which its warnings name.
-        boolean isLimitedDiagnosis =
-                body.has("warnings")
+        // A diagnosis of a long range always has limits, and a list of tags is cut at its size.
+        boolean isOnlyLimited =
+                (body.has("warnings") || uri.startsWith("/api/v2/search/tag"))
                         && !Caveats.ofHeaders(
                                         name -> response.headers().firstValue(name).orElse(null))
                                 .isPartial();
-        if (partial.isPresent() && !mayBePartial && !isLimitedDiagnosis) {
+        if (partial.isPresent() && !mayBePartial && !isOnlyLimited) {
             throw new IOException("partial answer for " + uri + ": " + partial.get());
         }
         return body;
