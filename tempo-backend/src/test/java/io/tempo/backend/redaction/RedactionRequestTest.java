@@ -36,10 +36,10 @@ class RedactionRequestTest {
             quoteCharacter = '`',
             textBlock =
                     """
-                    {"traceIds": ["1f"]}, "dryRun": true} | expected the end of the text, got ','
-                    {"traceIds": ["1f"]}} | got '}'
-                    {"traceIds": ["1f"]} {"dryRun": true} | expected the end of the text, got a second value
-                    , {"traceIds": ["1f"]} | expected a value, got ','
+                    {"traceIds": ["1f"]}, "dryRun": true} | one value and nothing after it, got ','
+                    {"traceIds": ["1f"]}} | one value and nothing after it, got '}'
+                    {"traceIds": ["1f"]} {"dryRun": true} | one value and nothing after it, got a second value
+                    , {"traceIds": ["1f"]} | one value and nothing after it, got ','
                     {"traceIds": ["1f"], "dryRun": true, "dryRun": false} | expected "dryRun" only once
                     """)
     void aBodyWithTextBesideItsValueOrARepeatedNameIsRefused(String body, String message) {

@@ -33,6 +33,8 @@ public record JsonProblem(String what, int line, int column) {
     /** The name in Jackson's message about an object that has it twice. */
     private static final Pattern REPEATED = Pattern.compile("Duplicate field '(.*?)' for ", Pattern.DOTALL);
 
+    private static final String ONE_VALUE = "one value and nothing after it";
+
     /** Numbers that many languages print, and JSON has not. */
     private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
@@ -75,7 +77,7 @@ public record JsonProblem(String what, int line, int column) {
             return "expected a backslash within a string to be doubled, as \\\\";
         }
         if (message.startsWith("Trailing token")) {
-            return "expected the end of the text, got a second value";
+            return "expected " + ONE_VALUE + ", got a second value";
         }
         Matcher repeated = REPEATED.matcher(message);
         if (repeated.lookingAt()) {
@@ -115,11 +117,8 @@ public record JsonProblem(String what, int line, int column) {
         JsonStreamContext within = parser == null ? null : parser.getParsingContext();
         if (within == null || within.inRoot()) {
             // Other parsers read a sequence of values.
-            boolean isAfterValue =
-                    within != null
-                            && Json.STRICT.equals(parser.getCodec())
-                            && within.getEntryCount() > 1;
-            return isAfterValue ? "the end of the text" : "a value";
+            boolean isStrict = parser != null && Json.STRICT.equals(parser.getCodec());
+            return isStrict ? ONE_VALUE : "a value";
         }
         if (within.inArray()) {
             return "a value or the end of the list";
