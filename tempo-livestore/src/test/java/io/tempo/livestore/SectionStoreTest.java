@@ -114,7 +114,8 @@ class SectionStoreTest {
         Map<SpanKey, Integer> spans = new HashMap<>();
         try (RecentView view = store.open(TENANT, stored).orElseThrow()) {
             for (RecentPart part : view.parts()) {
-                LiveStoreKit.addAll(part, spans);
+                // As a query does: a block may have replaced the part since the view was opened.
+                LiveStoreKit.addAll(part.readable(), spans);
             }
         }
         return spans;
