@@ -3,6 +3,7 @@ package io.tempo.querier.remote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.linecorp.armeria.client.Endpoint;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
@@ -363,46 +364,29 @@ final class RemoteQueriersTest {
     }
 
     @Test
-    void aQuerierThatIsStuckInACancelledJobGetsNoOther() throws Exception {
+    void aCancelledJobKeepsItsSlotUntilTheQuerierHasStoppedIt() throws Exception {
         Querier real = TestQueriers.of(kit.store);
-        CountDownLatch working = new CountDownLatch(1);
         CountDownLatch gate = new CountDownLatch(1);
         AtomicBoolean gone = new AtomicBoolean();
-        AtomicInteger jobs = new AtomicInteger();
-        try (JobPuller stuck =
-                querier(
-                        (job, control) -> {
-                            jobs.incrementAndGet();
-                            working.countDown();
-                            try {
-                                gate.await(); // whatever control says
-                            } catch (InterruptedException e) {
-                                throw new IllegalStateException(e);
-                            }
-                            return real.run(job, control);
-                        },
-                        1,
-                        MAX_MESSAGE)) {
-            CompletableFuture<Void> query =
-                    CompletableFuture.runAsync(
-                            () -> {
-                                try {
-                                    kit.searchUntil(gone, "{ }");
-                                } catch (InterruptedException e) {
-                                    throw new AssertionError(e);
-                                }
-                            });
-            working.await();
-            gone.set(true);
-            assertThatThrownBy(query::join).hasRootCauseInstanceOf(CancellationException.class);
-            try (JobPuller free = querier(real, 1, MAX_MESSAGE)) {
-                assertThat(everything()).contains("TraceMatch");
-                assertThat(free.isConnected()).isTrue();
-            }
-            assertThat(jobs).hasValue(1);
+        JobRunner stuckOnce =
+                (job, control) -> {
+                    if (!gone.getAndSet(true)) {
+                        Uninterruptibles.awaitUninterruptibly(gate); // as in a read that hangs
+                    }
+                    return real.run(job, control);
+                };
+        try (JobPuller querier = querier(stuckOnce, 1, MAX_MESSAGE)) {
+            assertThatThrownBy(() -> kit.searchUntil(gone, "{ }"))
+                    .isInstanceOf(CancellationException.class);
+            // The only slot is taken, so these are extra jobs beside a slow one.
+            assertThat(everything().split("TraceMatch\\[")).hasSize(FrontendKit.TRACES + 1);
+            assertThat(kit.queue.isIdle()).isFalse();
+
             gate.countDown();
-            assertThat(everything()).as("it has room again").contains("TraceMatch");
-            assertThat(stuck.isConnected()).isTrue();
+            Eventually.until("the slot is free", kit.queue::isIdle);
+            assertThat(querier.isConnected()).isTrue();
+        } finally {
+            gate.countDown();
         }
     }
 
