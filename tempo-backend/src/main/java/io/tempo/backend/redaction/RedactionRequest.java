@@ -1,14 +1,11 @@
 package io.tempo.backend.redaction;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import io.tempo.backend.job.TraceSelector;
-import io.tempo.core.json.Json;
-import io.tempo.core.json.JsonProblem;
+import io.tempo.core.json.JsonBody;
 import io.tempo.core.model.TraceId;
 
-import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -28,14 +25,7 @@ record RedactionRequest(TraceSelector traces, boolean dryRun) {
      * @throws IllegalArgumentException if it is invalid
      */
     static RedactionRequest parse(byte[] body) {
-        JsonNode json;
-        try {
-            json = Json.STRICT.readTree(body);
-        } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException("the body: " + JsonProblem.of(e), e);
-        } catch (IOException e) {
-            throw new IllegalArgumentException("the body is not JSON", e);
-        }
+        JsonNode json = JsonBody.parse(body);
         if (!json.isObject()) {
             throw new IllegalArgumentException(
                     "expected a JSON object such as {\"traceIds\": [\"5b8efff7…\"]}");

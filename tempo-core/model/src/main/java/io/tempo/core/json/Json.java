@@ -1,7 +1,6 @@
 package io.tempo.core.json;
 
 import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 
@@ -18,16 +17,6 @@ public final class Json {
 
     /** For trees. */
     public static final JsonMapper MAPPER = new JsonMapper();
-
-    /**
-     * For the bodies of requests. It refuses text after the value, and a repeated name, since
-     * ignoring either would do something other than what was asked.
-     */
-    public static final JsonMapper STRICT =
-            JsonMapper.builder()
-                    .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-                    .enable(DeserializationFeature.FAIL_ON_READING_DUP_TREE_KEY)
-                    .build();
 
     private Json() {}
 

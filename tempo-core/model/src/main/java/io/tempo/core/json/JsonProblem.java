@@ -8,6 +8,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.io.JsonEOFException;
+import com.fasterxml.jackson.databind.node.TextNode;
 
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -29,11 +30,6 @@ public record JsonProblem(String what, int line, int column) {
 
     /** In messages of Jackson's about the place of a value. */
     private static final Pattern VALUE = Pattern.compile("token '|expected a (valid )?value");
-
-    /** The name in Jackson's message about an object that has it twice. */
-    private static final Pattern REPEATED = Pattern.compile("Duplicate field '(.*?)' for ", Pattern.DOTALL);
-
-    private static final String ONE_VALUE = "one value and nothing after it";
 
     /** Numbers that many languages print, and JSON has not. */
     private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
@@ -76,15 +72,11 @@ public record JsonProblem(String what, int line, int column) {
         if (message.startsWith("Unrecognized character escape")) {
             return "expected a backslash within a string to be doubled, as \\\\";
         }
-        if (message.startsWith("Trailing token")) {
-            return "expected " + ONE_VALUE + ", got a second value";
+        if (message.startsWith("Invalid UTF-8")) {
+            return "expected text in UTF-8, got another encoding";
         }
-        Matcher repeated = REPEATED.matcher(message);
-        if (repeated.lookingAt()) {
-            return "expected \"" + shortened(repeated.group(1)) + "\" only once";
-        }
-        Matcher quoted = FOUND.matcher(message);
-        String got = quoted.find() ? shortened(quoted.group(1)) : "";
+        Matcher found = FOUND.matcher(message);
+        String got = found.find() ? shortened(found.group(1)) : "";
         if (got.isEmpty()) {
             return "expected " + expected(parser);
         }
@@ -96,7 +88,7 @@ public record JsonProblem(String what, int line, int column) {
         boolean value = VALUE.matcher(message).find();
         String expected = expected(parser);
         if (inObject && value) {
-            expected = "the value of \"" + shortened(within.getCurrentName()) + '"';
+            expected = "the value of " + quoted(within.getCurrentName());
         } else if (within != null
                 && !within.inRoot()
                 && within.hasCurrentIndex()
@@ -116,20 +108,23 @@ public record JsonProblem(String what, int line, int column) {
     private static String expected(JsonParser parser) {
         JsonStreamContext within = parser == null ? null : parser.getParsingContext();
         if (within == null || within.inRoot()) {
-            // Other parsers read a sequence of values.
-            boolean isStrict = parser != null && Json.STRICT.equals(parser.getCodec());
-            return isStrict ? ONE_VALUE : "a value";
+            return "a value";
         }
         if (within.inArray()) {
             return "a value or the end of the list";
         }
         return parser.currentToken() == JsonToken.FIELD_NAME
-                ? "a colon and the value of \"" + shortened(within.getCurrentName()) + '"'
+                ? "a colon and the value of " + quoted(within.getCurrentName())
                 : "a name in quotes with its value, or the end of the object";
     }
 
+    /** A name as JSON writes it, so that the message stays on one line. */
+    static String quoted(String name) {
+        return TextNode.valueOf(shortened(String.valueOf(name))).toString();
+    }
+
     private static String shortened(String name) {
-        return name != null && name.length() > 40 ? name.substring(0, 40) + "…" : name;
+        return name.length() > 40 ? name.substring(0, 40) + "…" : name;
     }
 
     private static String limits(JsonParser parser) {

@@ -1,11 +1,13 @@
 package io.tempo.querier.api;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.Message;
 import com.linecorp.armeria.common.ContentTooLargeException;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
+import io.tempo.core.json.JsonBody;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.tempopb.SearchMetrics;
 import io.tempo.querier.api.request.ApiException;
@@ -36,10 +38,10 @@ record ApiCall(ServiceRequestContext ctx, HttpRequest request, Caller caller) {
     }
 
     /** Waits for the whole body, and refuses one of more than {@code maxBytes}. */
-    String body(long maxBytes) throws ApiException {
+    byte[] body(long maxBytes) throws ApiException {
         ctx.setMaxRequestLength(maxBytes);
         try {
-            return request.aggregate().join().contentUtf8();
+            return request.aggregate().join().content().array();
         } catch (CompletionException e) {
             if (e.getCause() instanceof ContentTooLargeException) {
                 throw new ApiException(
@@ -47,6 +49,15 @@ record ApiCall(ServiceRequestContext ctx, HttpRequest request, Caller caller) {
                         "the request has more than " + maxBytes + " bytes");
             }
             throw e;
+        }
+    }
+
+    /** As {@link #body}, parsed; a missing node if it is blank. */
+    JsonNode jsonBody(long maxBytes) throws ApiException {
+        try {
+            return JsonBody.parse(body(maxBytes));
+        } catch (IllegalArgumentException e) {
+            throw ApiException.badRequest(e.getMessage());
         }
     }
 

@@ -76,7 +76,7 @@ final class McpApi implements AutoCloseable {
         if (call.request().method() != HttpMethod.GET
                 && call.request().method() != HttpMethod.DELETE) {
             // Some clients take it for a failure if they are answered before all is sent.
-            String message = call.body(MAX_MESSAGE_BYTES);
+            byte[] message = call.body(MAX_MESSAGE_BYTES);
             return call.request().method() == HttpMethod.POST
                     ? post(call.request(), message, call.caller())
                     : PlainText.of(HttpStatus.NOT_FOUND, "expected POST, GET or DELETE");
@@ -100,7 +100,7 @@ final class McpApi implements AutoCloseable {
         return HttpResponse.of(HttpStatus.OK);
     }
 
-    private HttpResponse post(HttpRequest request, String message, Caller caller) {
+    private HttpResponse post(HttpRequest request, byte[] message, Caller caller) {
         MediaType type = request.contentType();
         if (type == null || !type.is(MediaType.JSON)) {
             return PlainText.of(

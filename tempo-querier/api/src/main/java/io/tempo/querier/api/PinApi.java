@@ -1,6 +1,5 @@
 package io.tempo.querier.api;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.HttpResponse;
@@ -11,7 +10,6 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.tempo.core.config.Limits;
 import io.tempo.core.files.FileFailure;
 import io.tempo.core.json.Json;
-import io.tempo.core.json.JsonProblem;
 import io.tempo.core.model.TenantId;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.search.Caveats;
@@ -137,7 +135,7 @@ final class PinApi {
     private HttpResponse pin(ApiCall call) throws Exception {
         String caller = authorize(call);
         TraceId id = id(call);
-        pinning.pin(call.caller(), id, note(call.body(MAX_BODY_BYTES)), caller);
+        pinning.pin(call.caller(), id, note(call.jsonBody(MAX_BODY_BYTES)), caller);
         LOG.info("trace {} of tenant {} pinned by {}", id.toHex(), call.caller().first(), caller);
         return ofTrace(call);
     }
@@ -163,14 +161,9 @@ final class PinApi {
         return TraceApi.id(call.ctx().pathParam("traceID"));
     }
 
-    private static String note(String body) throws ApiException {
-        JsonNode json;
-        try {
-            json = Json.STRICT.readTree(body.isBlank() ? "{}" : body);
-        } catch (JsonProcessingException e) {
-            throw ApiException.badRequest("the body: " + JsonProblem.of(e));
-        }
-        if (!json.isObject() || json.size() != (json.path("note").isTextual() ? 1 : 0)) {
+    private static String note(JsonNode json) throws ApiException {
+        boolean isObject = json.isObject() || json.isMissingNode();
+        if (!isObject || json.size() != (json.path("note").isTextual() ? 1 : 0)) {
             throw ApiException.badRequest("expected no body, or JSON such as {\"note\": \"text\"}");
         }
         String note = json.path("note").asText().strip();

@@ -1,13 +1,11 @@
 package io.tempo.querier.api;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 
 import io.tempo.core.json.Json;
-import io.tempo.core.json.JsonProblem;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.server.PlainText;
 import io.tempo.core.tempopb.PartialStatus;
@@ -43,7 +41,11 @@ final class TraceDiffApi {
         if (call.request().method() != HttpMethod.POST) {
             return PlainText.of(HttpStatus.METHOD_NOT_ALLOWED, "Method Not Allowed");
         }
-        JsonNode question = parse(call.body(MAX_REQUEST_BYTES));
+        JsonNode question = call.jsonBody(MAX_REQUEST_BYTES);
+        if (!question.isObject()) {
+            throw ApiException.badRequest(
+                    "expected a JSON object with base and compare, each with a traceId");
+        }
         TraceComparison.Format format = format(Json.pathIgnoringCase(question, "format").asText());
         TraceComparison comparison =
                 compare(side(question, "base"), side(question, "compare"), call.caller());
@@ -65,20 +67,6 @@ final class TraceDiffApi {
         }
         return new TraceComparison(
                 baseId, a.getResourceSpansList(), compareId, b.getResourceSpansList());
-    }
-
-    private static JsonNode parse(String body) throws ApiException {
-        try {
-            // The first one of a process takes a tenth of a second, which a start can do without.
-            JsonNode node = Json.STRICT.readTree(body);
-            if (node != null && node.isObject()) {
-                return node;
-            }
-        } catch (JsonProcessingException e) {
-            throw ApiException.badRequest("the request: " + JsonProblem.of(e));
-        }
-        throw ApiException.badRequest(
-                "expected a JSON object with base and compare, each with a traceId");
     }
 
     /** The format of that name; the patch if there is no name. */

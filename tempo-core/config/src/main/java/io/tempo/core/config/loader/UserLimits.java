@@ -1,7 +1,6 @@
 package io.tempo.core.config.loader;
 
 import com.fasterxml.jackson.core.JsonPointer;
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -15,10 +14,9 @@ import io.tempo.core.config.schema.SchemaNode;
 import io.tempo.core.config.schema.Section;
 import io.tempo.core.config.schema.YamlNode;
 import io.tempo.core.json.Json;
-import io.tempo.core.json.JsonProblem;
+import io.tempo.core.json.JsonBody;
 import io.tempo.core.model.GoDuration;
 
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -65,7 +63,7 @@ public final class UserLimits {
 
     private static final Position NOWHERE = new Position("", 0, 0);
 
-    private static final ObjectMapper JSON = Json.STRICT;
+    private static final ObjectMapper JSON = Json.MAPPER;
 
     private final ObjectNode document;
 
@@ -95,16 +93,10 @@ public final class UserLimits {
 
     private static ObjectNode read(byte[] json) {
         checkSize(json.length);
-        try {
-            if (JSON.readTree(json) instanceof ObjectNode object) {
-                return object;
-            }
-            throw new IllegalArgumentException("expected a JSON object");
-        } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException("the document: " + JsonProblem.of(e), e);
-        } catch (IOException e) {
-            throw new IllegalArgumentException("expected JSON in UTF-8: " + e.getMessage(), e);
+        if (JsonBody.parse(json) instanceof ObjectNode object) {
+            return object;
         }
+        throw new IllegalArgumentException("expected a JSON object");
     }
 
     private static void checkSize(int bytes) {

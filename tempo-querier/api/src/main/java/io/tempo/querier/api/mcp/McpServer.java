@@ -1,13 +1,11 @@
 package io.tempo.querier.api.mcp;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
-import io.tempo.core.json.Json;
-import io.tempo.core.json.JsonProblem;
+import io.tempo.core.json.JsonBody;
 import io.tempo.core.server.BuildInfo;
 
 import org.slf4j.Logger;
@@ -67,7 +65,7 @@ public final class McpServer<C> {
      *
      * @param headers gives a header of the HTTP request, or null
      */
-    public Answer answer(String message, UnaryOperator<String> headers, C caller) {
+    public Answer answer(byte[] message, UnaryOperator<String> headers, C caller) {
         JsonNode id = NODES.nullNode();
         try {
             JsonNode request = parse(message);
@@ -152,17 +150,17 @@ public final class McpServer<C> {
         }
     }
 
-    private static JsonNode parse(String message) throws RpcException {
+    private static JsonNode parse(byte[] message) throws RpcException {
         JsonNode request;
         try {
-            request = Json.STRICT.readTree(message);
-        } catch (JsonProcessingException e) {
-            throw new RpcException(RpcException.PARSE_ERROR, "the message: " + JsonProblem.of(e));
+            request = JsonBody.parse(message);
+        } catch (IllegalArgumentException e) {
+            throw new RpcException(RpcException.PARSE_ERROR, e.getMessage());
         }
-        if (request != null && request.isArray()) {
+        if (request.isArray()) {
             throw RpcException.invalidRequest("several messages at once are not supported");
         }
-        if (request == null || !request.isObject()) {
+        if (!request.isObject()) {
             throw RpcException.invalidRequest("the message is not a JSON object");
         }
         return request;

@@ -2,6 +2,8 @@ package io.tempo.querier.api.mcp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 
@@ -51,8 +53,12 @@ class McpServerTest {
                     Throwable::getMessage);
     private final Map<String, String> headers = new HashMap<>();
 
+    private McpServer.Answer answer(String message) {
+        return server.answer(message.getBytes(UTF_8), headers::get, "Ada");
+    }
+
     private JsonNode ask(String message) throws Exception {
-        return JSON.readTree(server.answer(message, headers::get, "Ada").body().orElseThrow());
+        return JSON.readTree(answer(message).body().orElseThrow());
     }
 
     private JsonNode call(String method, String params) throws Exception {
@@ -81,7 +87,7 @@ class McpServerTest {
                 .toIterable()
                 .contains("tools", "resultType", "ttlMs", "cacheScope");
         String withoutMeta = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"tools/list\"}";
-        assertThat(server.answer(withoutMeta, headers::get, "Ada").status()).isEqualTo(400);
+        assertThat(answer(withoutMeta).status()).isEqualTo(400);
 
         headers.putAll(Map.of("mcp-method", "tools/call", "mcp-name", "greet"));
         JsonNode result =
@@ -114,10 +120,10 @@ class McpServerTest {
     void anUnknownRevisionInTheHeaderIsRefused(String fields) {
         String message = "{\"jsonrpc\":\"2.0\"," + fields + "}";
         headers.put("mcp-protocol-version", "2025-03-26");
-        assertThat(server.answer(message, headers::get, "Ada").status()).isIn(200, 202);
+        assertThat(answer(message).status()).isIn(200, 202);
 
         headers.put("mcp-protocol-version", "1999-01-01");
-        McpServer.Answer answer = server.answer(message, headers::get, "Ada");
+        McpServer.Answer answer = answer(message);
         assertThat(answer.status()).isEqualTo(400);
         assertThat(answer.body().orElseThrow()).contains("1999-01-01", "2025-06-18", "2026-07-28");
     }
@@ -136,7 +142,7 @@ class McpServerTest {
                 }) {
             JsonNode result =
                     JSON.readTree(
-                                    server.answer(hello.formatted(versions[0]), headers::get, "Ada")
+                                    answer(hello.formatted(versions[0]))
                                             .body()
                                             .orElseThrow())
                             .path("result");
@@ -178,7 +184,7 @@ class McpServerTest {
 
     @Property(tries = 300)
     void anyTextIsAnsweredOrRefused(@ForAll String message) throws Exception {
-        server.answer(message, headers::get, "Ada")
+        answer(message)
                 .body()
                 .ifPresent(body -> assertThat(body).contains("\"error\""));
     }
@@ -195,7 +201,7 @@ class McpServerTest {
                     "{\"jsonrpc\":\"2.0\",\"method\":\"notifications/initialized\"}",
                     "{\"jsonrpc\":\"2.0\",\"id\":3,\"result\":{}}"
                 }) {
-            assertThat(server.answer(message, headers::get, "Ada").body()).isEmpty();
+            assertThat(answer(message).body()).isEmpty();
         }
     }
 
