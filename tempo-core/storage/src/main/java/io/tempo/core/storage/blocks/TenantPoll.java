@@ -425,11 +425,21 @@ final class TenantPoll {
             LOG.debug("block {}/{} vanished while it was polled", tenant, id);
         } catch (ForbiddenObjectException e) {
             found.forbidden.add(e);
-            leaveOut(tenant, id, e, found);
+            leaveOut(tenant, id, e.getMessage(), found);
         } catch (DamagedBlockException e) {
             if (!store.hasForeignMeta(tenant, id)) {
-                leaveOut(tenant, id, e, found);
+                leaveOut(tenant, id, e.getMessage() + remedy(tenant, id), found);
             }
+        }
+    }
+
+    /** Tempo's blocks have no copy, and that of a misplaced block is as wrong as its meta. */
+    private String remedy(TenantId tenant, UUID id) {
+        try {
+            store.meta(tenant, id, BlockStore.META_COPY);
+            return "; to repair it, copy " + BlockStore.META_COPY + " over that file";
+        } catch (IOException unusable) {
+            return "";
         }
     }
 
@@ -441,10 +451,10 @@ final class TenantPoll {
         }
     }
 
-    private void leaveOut(TenantId tenant, UUID id, IOException why, Found found) {
+    private void leaveOut(TenantId tenant, UUID id, String why, Found found) {
         metrics.pollError(tenant);
-        found.damaged.add("block " + id + " is left out: " + why.getMessage());
-        LOG.error("block {}/{} is left out: {}", tenant, id, why.getMessage());
+        found.damaged.add("block " + id + " is left out: " + why);
+        LOG.error("block {}/{} is left out: {}", tenant, id, why);
     }
 
     private void waitJitter() throws IOException {

@@ -231,6 +231,25 @@ class BlockListPollerTest {
     }
 
     @Test
+    void theCopyOfADamagedMetaIsOfferedOnlyIfItIsIntact() throws IOException {
+        UUID block = put(A).blockId();
+        String meta = BlockStore.key(A, block, BlockStore.META);
+        String copy = BlockStore.key(A, block, BlockStore.META_COPY);
+        objects.put(copy, objects.get(meta));
+        objects.put(meta, "{".getBytes(UTF_8));
+        poller.poll();
+        assertThat(list.known(A).missing())
+                .singleElement()
+                .asString()
+                .contains(meta)
+                .endsWith("to repair it, copy meta.copy.json over that file");
+
+        objects.put(copy, "{".getBytes(UTF_8));
+        poller.poll();
+        assertThat(list.known(A).missing()).singleElement().asString().doesNotContain("repair");
+    }
+
+    @Test
     void aBlockThatMayNotBeReadIsNamedAndTheOthersAreFound() throws IOException {
         BlockMeta good = put(A);
         BlockMeta forbidden = put(A);
