@@ -151,9 +151,10 @@ public final class Launcher {
     }
 
     private static void stop(Process child) {
-        // On Windows destroy() kills. Ctrl+C reaches the child by itself, so it gets time first.
+        // On Windows destroy() kills. Ctrl+C reaches the child by itself, so it gets time first:
+        // as much as docs/deployment.md asks of a service manager.
         if (!child.supportsNormalTermination()) {
-            child.onExit().completeOnTimeout(child, 1, TimeUnit.MINUTES).join();
+            child.onExit().completeOnTimeout(child, 90, TimeUnit.SECONDS).join();
         }
         child.destroy();
         // After a signal the JVM's own exit code would be 128 + its number.
