@@ -279,7 +279,9 @@ final class RetentionBenchmark implements Callable<Integer> {
                                         query.tenant(),
                                         query.uri(data.period().endSeconds()),
                                         ServerApi.TIMEOUT,
-                                        query.mayBePartial()));
+                                        query.mayBePartial()
+                                                ? ServerApi.Accepted.PARTIAL
+                                                : ServerApi.Accepted.COMPLETE));
             } catch (IOException | MarketQuestions.WrongAnswerException e) {
                 problem = "FAILED: " + String.valueOf(e.getMessage()).replace('\n', ' ');
             }

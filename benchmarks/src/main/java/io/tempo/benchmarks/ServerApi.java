@@ -158,11 +158,20 @@ final class ServerApi implements AutoCloseable {
     /** Likewise, with a time limit. */
     JsonNode query(String tenant, String uri, Duration patience)
             throws IOException, InterruptedException {
-        return query(tenant, uri, patience, false);
+        return query(tenant, uri, patience, Accepted.COMPLETE);
     }
 
-    /** Likewise; a partial response is accepted if {@code mayBePartial}. */
-    JsonNode query(String tenant, String uri, Duration patience, boolean mayBePartial)
+    /** How incomplete a response may be. */
+    enum Accepted {
+        COMPLETE,
+        /** Cut at a limit, such as the size of a list. */
+        LIMITED,
+        /** Also without data that could not be read. */
+        PARTIAL
+    }
+
+    /** Likewise; fails only if the response is less complete than {@code accepted}. */
+    JsonNode query(String tenant, String uri, Duration patience, Accepted accepted)
             throws IOException, InterruptedException {
         HttpResponse<byte[]> response = send(within(patience, get(tenant, uri, JSON)));
         if (response.statusCode() != 200) {
@@ -170,13 +179,13 @@ final class ServerApi implements AutoCloseable {
         }
         Optional<String> partial = response.headers().firstValue("x-tempo-partial");
         JsonNode body = Json.MAPPER.readTree(response.body());
-        // A diagnosis of a long range always has limits, and a list of tags is cut at its size.
+        // A diagnosis of a long range always has limits, which its warnings name.
         boolean isOnlyLimited =
-                (body.has("warnings") || uri.startsWith("/api/v2/search/tag"))
+                (body.has("warnings") || accepted == Accepted.LIMITED)
                         && !Caveats.ofHeaders(
                                         name -> response.headers().firstValue(name).orElse(null))
                                 .isPartial();
-        if (partial.isPresent() && !mayBePartial && !isOnlyLimited) {
+        if (partial.isPresent() && accepted != Accepted.PARTIAL && !isOnlyLimited) {
             throw new IOException("partial answer for " + uri + ": " + partial.get());
         }
         return body;

@@ -70,7 +70,9 @@ final class SoakSender {
     private void query(String tenant) throws IOException, InterruptedException {
         long end = Instant.now().getEpochSecond() + 60;
         long start = Math.max(startSeconds, end - 600);
-        api.query(tenant, "/api/v2/search/tags", "", start, end);
+        // Some shapes of traffic have more names than the list may hold.
+        String tags = "/api/v2/search/tags?start=" + start + "&end=" + end;
+        api.query(tenant, tags, ServerApi.TIMEOUT, ServerApi.Accepted.LIMITED);
         api.query(
                 tenant, "/api/search", "{ name =~ \".*orders.*\" && status = error }", start, end);
         JsonNode found = api.query(tenant, "/api/search", "{ duration > 1ms }", start, end);
