@@ -116,8 +116,9 @@ final class ClockEvents {
         model.senders.clockHasJumped();
     }
 
-    void correctIfBehind() {
-        if (wrong.stream().anyMatch(machine -> machine.clockError().isNegative())) {
+    void correctIfSchedulerIsBehind() {
+        if (model.deployment.processes("backend-scheduler").stream()
+                .anyMatch(scheduler -> scheduler.machine().clockError().isNegative())) {
             correct();
         }
     }

@@ -130,7 +130,7 @@ final class RetentionEvents {
     void mistypePolicy() {
         String tenant = Model.TENANTS.getFirst();
         // By a clock that is behind, nothing may expire at once, and so no delay begins.
-        model.clocks.correctIfBehind();
+        model.clocks.correctIfSchedulerIsBehind();
         model.pass(Duration.ofHours(2));
         model.oracle.isMistaken = true;
         model.writeOverrides(Map.of(tenant, new Policy(Duration.ofMinutes(3), List.of())));

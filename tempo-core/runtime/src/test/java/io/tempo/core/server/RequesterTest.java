@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.RequestHeadersBuilder;
+import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.grpc.Status;
 import io.tempo.core.auth.Identity;
@@ -156,6 +158,18 @@ final class RequesterTest {
                 List.of(token("shop bank"), token("*"), Optional.<Identity>empty())) {
             assertThat(outcome(read(token)::tenants)).isEqualTo(Status.Code.UNAUTHENTICATED);
         }
+    }
+
+    @Test
+    void onlyAnAdmittedRequestWithValidNamesHasTenants() {
+        ServiceRequestContext ctx = ServiceRequestContext.of(HttpRequest.of(HttpMethod.GET, "/"));
+        assertThat(Requester.admittedTenants(ctx)).isEmpty();
+
+        read(Optional.empty(), "shop|bank").attachTo(ctx);
+        assertThat(Requester.admittedTenants(ctx)).containsExactly(BANK, SHOP);
+
+        read(Optional.empty(), "a/b").attachTo(ctx);
+        assertThat(Requester.admittedTenants(ctx)).isEmpty();
     }
 
     /** A sender keeps its spans after this code. */
