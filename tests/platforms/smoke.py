@@ -74,7 +74,8 @@ def stop() -> None:
 
 def tempo(*arguments: str) -> str:
     command = [*java, "-jar", jar, *arguments, "--url", url, "--tenant", "shop", "--timeout", f"{PATIENCE_SECONDS}s"]
-    result = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=PATIENCE_SECONDS, check=False)
+    # Longer than the command's own timeout, whose message says more.
+    result = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, timeout=2 * PATIENCE_SECONDS, check=False)
     if result.returncode != 0:
         sys.exit(f"FAILED {arguments}: exit code {result.returncode}, {result.stderr.decode(errors='replace')}")
     return result.stdout.decode(errors="replace")
