@@ -1,6 +1,7 @@
 package io.tempo.core.server;
 
 import com.google.common.base.Throwables;
+import com.linecorp.armeria.common.ContentTooLargeException;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.SessionProtocol;
 import com.linecorp.armeria.common.util.EventLoopGroups;
@@ -75,7 +76,7 @@ public final class Servers {
                         .gracefulShutdownTimeout(QUIET, atLeast(stopTime, QUIET))
                         .connectionDrainDuration(DRAIN)
                         .disableServerHeader()
-                        .errorHandler(Servers::quietTimeouts)
+                        .errorHandler(Servers::quietLimits)
                         .serverListener(ServerListener.builder().whenStarted(gate::started).build())
                         .decorator(gate);
         tls.listen(server, address, gate.metrics());
@@ -116,9 +117,10 @@ public final class Servers {
         }
     }
 
-    /** A timeout is answered and counted; a stack trace in the log would suggest a defect. */
-    private static HttpResponse quietTimeouts(ServiceRequestContext ctx, Throwable cause) {
-        if (cause instanceof RequestTimeoutException) {
+    /** A request over a limit is answered and counted; a stack trace would suggest a defect. */
+    private static HttpResponse quietLimits(ServiceRequestContext ctx, Throwable cause) {
+        if (cause instanceof RequestTimeoutException
+                || Throwables.getRootCause(cause) instanceof ContentTooLargeException) {
             ctx.setShouldReportUnloggedExceptions(false);
         }
         return null; // the next handler answers
