@@ -437,7 +437,8 @@ final class TenantPoll {
     private String remedy(TenantId tenant, UUID id) {
         try {
             store.meta(tenant, id, BlockStore.META_COPY);
-            return "; to repair it, copy " + BlockStore.META_COPY + " over that file";
+            return "; copy %s over that file, and the block returns with the next poll"
+                    .formatted(BlockStore.META_COPY);
         } catch (IOException unusable) {
             return "";
         }

@@ -241,12 +241,11 @@ class BlockListPollerTest {
         assertThat(list.known(A).missing())
                 .singleElement()
                 .asString()
-                .contains(meta)
-                .endsWith("to repair it, copy meta.copy.json over that file");
+                .contains(meta, "; copy meta.copy.json over that file");
 
         objects.put(copy, "{".getBytes(UTF_8));
         poller.poll();
-        assertThat(list.known(A).missing()).singleElement().asString().doesNotContain("repair");
+        assertThat(list.known(A).missing()).singleElement().asString().doesNotContain("copy");
     }
 
     @Test
