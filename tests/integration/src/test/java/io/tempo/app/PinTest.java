@@ -234,7 +234,7 @@ final class PinTest {
         send(TRACE, 10, 0, SERVER, "GET /cart");
         expect(pin(api, OTHER, ""), 404, "there is no trace");
         expect(pin(api, "xyz", ""), 400, "hex");
-        expect(pin(api, TRACE, "{"), 400, "the body");
+        expect(pin(api, TRACE, "{"), 400, "the text ends early");
         expect(pin(api, TRACE, "{\"notes\": \"a\"}"), 400, "expected");
         expect(pin(api, TRACE, "{\"note\": \"%s\"}".formatted("a".repeat(1001))), 400, "1000");
         expect(pin(api, TRACE, "", "Origin", "https://other.example"), 403, "other origins");
