@@ -31,11 +31,15 @@ class SignInTest {
 
     @TempDir private Path folder;
 
-    /** The browser logs every refusal as an error. */
+    /**
+     * The browser logs every refusal as an error. It also logs a redirect to the login, if the page
+     * cancels the request while that arrives.
+     */
     @AfterEach
     void forgetRefusals(Browser browser) {
         browser.forget("http://localhost"); // cookies are for all ports
-        browser.checkLogs("status of 401", "status/services - Failed to load", "ERR_CONNECTION");
+        browser.checkLogs(
+                "status of 401", "status/services - Failed to load", "ERR_CONNECTION", "/login");
     }
 
     private static void await(Callable<Boolean> condition) {
