@@ -14,6 +14,7 @@ import io.tempo.core.ingest.kafka.BlocksKnown;
 import io.tempo.core.ingest.kafka.HeldOffset;
 import io.tempo.core.ingest.kafka.Section;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.kafka.SimulatedKafka;
 import io.tempo.livestore.LiveStoreKit;
 import io.tempo.livestore.Requests;
@@ -105,6 +106,7 @@ class ReplayTest {
     /** No block-builder has noticed the loss, so their commit is beyond the new records. */
     @ParameterizedTest
     @CsvSource({"true, true, 1", "true, true, 5", "false, true, 5", "true, false, 0"})
+    @FullSuite
     void afterAPowerFailureNewRecordsAreReadAndReleasedOnesAreNot(
             boolean restarts, boolean hasEpoch, int newRecords) throws Exception {
         try (KafkaKit kit = kit("power-%s-%s-%d".formatted(restarts, hasEpoch, newRecords), 1)) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tempo.app.ExtremeSpans.Request;
 import io.tempo.core.testing.ChildJvm;
 import io.tempo.core.testing.FixedPorts;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.core.testing.Seeds;
 import io.tempo.integration.MainProcess;
 import io.tempo.integration.TempoClient;
@@ -33,6 +34,7 @@ import java.util.stream.Stream;
  * may be refused.
  */
 @Tag("slow")
+@FullSuite
 @Timeout(900)
 final class ExtremeSpansTest {
 

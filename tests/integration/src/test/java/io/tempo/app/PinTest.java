@@ -18,6 +18,7 @@ import io.tempo.app.client.TempoApi;
 import io.tempo.core.files.FileTrees;
 import io.tempo.core.model.TraceId;
 import io.tempo.core.testing.Eventually;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.integration.PinnedTraces;
 import io.tempo.integration.TempoClient;
 import io.tempo.integration.TestTempo;
@@ -165,6 +166,7 @@ final class PinTest {
     }
 
     @Test
+    @FullSuite
     void aPinIsWholeAlthoughLookupsAreLimited() throws Exception {
         start();
         for (int span = 1; span <= 30; span++) {
@@ -181,6 +183,7 @@ final class PinTest {
     }
 
     @Test
+    @FullSuite
     void mcpReturnsAPinnedTrace() throws Exception {
         start();
         sendAndPin(TRACE, "GET /cart");
@@ -243,6 +246,7 @@ final class PinTest {
     }
 
     @Test
+    @FullSuite
     void aRefusalAtALimitSaysWhatToUnpin() throws Exception {
         start("overrides: {defaults: {pins: {max_pins: 1}}}");
         sendAndPin(TRACE, "GET /cart");
@@ -292,6 +296,7 @@ final class PinTest {
     }
 
     @Test
+    @FullSuite
     void aRedactionRemovesFromBlocksWhatItFindsInAPin() throws Exception {
         start();
         sendAndPin(TRACE, "GET /secret");
@@ -309,6 +314,7 @@ final class PinTest {
     }
 
     @Test
+    @FullSuite
     void aDamagedPinIsReportedAndBlocksARedactionUntilItIsUnpinned() throws Exception {
         start();
         sendAndPin(TRACE, "GET /cart");

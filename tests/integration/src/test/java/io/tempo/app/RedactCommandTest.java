@@ -12,6 +12,7 @@ import io.tempo.core.tempopb.SubmitRedactionRequest;
 import io.tempo.core.tempopb.SubmitRedactionResponse;
 import io.tempo.core.tempopb.TraceQLSelector;
 import io.tempo.core.testing.Eventually;
+import io.tempo.core.testing.FullSuite;
 import io.tempo.integration.Load;
 import io.tempo.integration.TempoClient;
 import io.tempo.integration.TestTempo;
@@ -58,6 +59,7 @@ class RedactCommandTest {
     }
 
     @Test
+    @FullSuite
     void tracesThatWereJustReceivedAreGone() throws Exception {
         try (TempoClient client = tempo.client()) {
             Load load = new Load(3);

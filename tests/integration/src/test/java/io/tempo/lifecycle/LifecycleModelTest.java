@@ -250,6 +250,7 @@ class LifecycleModelTest {
     }
 
     @Test
+    @FullSuite
     void replicaThatHasLeftKeepsNoRedactedSpans() throws IOException {
         check(
                 "REPLICAS,3,ADD_OR_REMOVE_REPLICA:1,PUSH_BURST:1,ADD_OR_REMOVE_REPLICA:2,REDACT_USER:1,"
@@ -263,6 +264,7 @@ class LifecycleModelTest {
     }
 
     @Test
+    @FullSuite
     void spansExpireNeitherEarlyNorLate() throws IOException {
         check("MONOLITHIC,2,PUSH:1,PASS_NEXT_EXPIRY,CHECK_AT_REST", DROPPED_TRACES);
         // With these seeds retention runs every minute, so the deadlines are at their closest.
@@ -292,6 +294,7 @@ class LifecycleModelTest {
     }
 
     @Test
+    @FullSuite
     void changedRuleAppliesToRewrittenBlocks() throws IOException {
         check(
                 "MONOLITHIC,2,PUSH_BURST,PASS_DAYS:1,CHANGE_QUERY_OF_RULE,PASS_DAYS:1,QUERY:1",
@@ -300,6 +303,7 @@ class LifecycleModelTest {
     }
 
     @Test
+    @FullSuite
     void redactionWaitsForLiveStores() throws IOException {
         check(
                 "MICROSERVICES,4096,PUSH:1,RUN_MINUTES,REDACT_BY_ID:1,AWAIT_REDACTIONS",
