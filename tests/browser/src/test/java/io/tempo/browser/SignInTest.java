@@ -3,6 +3,7 @@ package io.tempo.browser;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
+import com.google.common.collect.ObjectArrays;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 
@@ -29,17 +30,17 @@ import java.util.function.Supplier;
 @FullSuite
 class SignInTest {
 
+    private static final String[] REFUSALS = {
+        "status of 401", "status/services - Failed to load", "ERR_CONNECTION"
+    };
+
     @TempDir private Path folder;
 
-    /**
-     * The browser logs every refusal as an error. It also logs a redirect to the login, if the page
-     * cancels the request while that arrives.
-     */
+    /** The browser logs every refusal as an error. */
     @AfterEach
     void forgetRefusals(Browser browser) {
         browser.forget("http://localhost"); // cookies are for all ports
-        browser.checkLogs(
-                "status of 401", "status/services - Failed to load", "ERR_CONNECTION", "/login");
+        browser.checkLogs(REFUSALS);
     }
 
     private static void await(Callable<Boolean> condition) {
@@ -230,5 +231,7 @@ class SignInTest {
                 await(() -> browser.count("dialog[open]") == 0);
             }
         }
+        // Chromium logs a redirect as an error if the page cancels the request while it arrives.
+        browser.checkLogs(ObjectArrays.concat(REFUSALS, "/login"));
     }
 }
