@@ -2,7 +2,6 @@ package io.tempo.core.config.loader;
 
 import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
@@ -62,8 +61,6 @@ public final class UserLimits {
             List.of("service", "span_name", "span_kind", "status_code", "status_message");
 
     private static final Position NOWHERE = new Position("", 0, 0);
-
-    private static final ObjectMapper JSON = Json.MAPPER;
 
     private final ObjectNode document;
 
@@ -233,7 +230,7 @@ public final class UserLimits {
 
     /** The values that {@code limits} has for the keys of such a document. */
     public static UserLimits of(Section limits) {
-        ObjectNode document = JSON.createObjectNode();
+        ObjectNode document = Json.MAPPER.createObjectNode();
         for (String key : leaves().toList()) {
             Object value = limits.at(key);
             if (value != null && !value.equals("") && !value.equals(Duration.ZERO)) {
@@ -266,16 +263,18 @@ public final class UserLimits {
     private static JsonNode json(Object value) {
         return switch (value) {
             case Section section -> {
-                ObjectNode object = JSON.createObjectNode();
+                ObjectNode object = Json.MAPPER.createObjectNode();
                 section.schema().children().keySet().stream()
                         .filter(key -> section.get(key) != null)
                         .forEach(key -> object.set(key, json(section.get(key))));
                 yield object;
             }
             case List<?> items ->
-                    JSON.createArrayNode().addAll(items.stream().map(UserLimits::json).toList());
-            case Duration time -> JSON.getNodeFactory().textNode(GoDuration.format(time));
-            default -> JSON.valueToTree(value);
+                    Json.MAPPER
+                            .createArrayNode()
+                            .addAll(items.stream().map(UserLimits::json).toList());
+            case Duration time -> Json.MAPPER.getNodeFactory().textNode(GoDuration.format(time));
+            default -> Json.MAPPER.valueToTree(value);
         };
     }
 

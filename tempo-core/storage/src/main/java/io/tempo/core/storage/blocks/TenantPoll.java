@@ -433,7 +433,10 @@ final class TenantPoll {
         }
     }
 
-    /** Tempo's blocks have no copy, and that of a misplaced block is as wrong as its meta. */
+    /**
+     * Says how to repair a damaged meta; empty if the block has no valid copy of it, as when Tempo
+     * wrote the block.
+     */
     private String remedy(TenantId tenant, UUID id) {
         try {
             store.meta(tenant, id, BlockStore.META_COPY);
