@@ -9,6 +9,11 @@
   <artifactId>tempo-core-runtime</artifactId>
   <description>Servers, authentication, TLS and overrides</description>
 
+  <properties>
+    <!-- These tests mostly wait for servers to start and stop, and most other modules wait for them. -->
+    <tempo.test.parallelism>4</tempo.test.parallelism>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-config</artifactId></dependency>
     <dependency><groupId>io.tempo</groupId><artifactId>tempo-core-storage</artifactId></dependency>
