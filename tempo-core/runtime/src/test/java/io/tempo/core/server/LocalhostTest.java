@@ -8,6 +8,7 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.Server;
 
 import io.netty.util.NetUtil;
+import io.tempo.core.testing.FixedPorts;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -35,10 +36,7 @@ class LocalhostTest {
     @ParameterizedTest
     @CsvSource({"localhost, 2", "127.0.0.1, 1"})
     void onlyLocalhostIsBoundTwice(String host, int addresses) throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0)) {
-            port = free.getLocalPort();
-        }
+        int port = FixedPorts.next();
         Server server = server(host, port);
         try {
             assertThat(Servers.start(server)).isEqualTo(port);
