@@ -15,7 +15,7 @@ import java.time.Duration;
 
 /**
  * Answers to requests that no service answers, because nothing is at their path, they are no proper
- * HTTP, or they time out: one line of plain text. Thread-safe.
+ * HTTP, they are too large, or they time out: one line of plain text. Thread-safe.
  */
 public final class PlainErrors implements ServerErrorHandler {
 
@@ -51,6 +51,12 @@ public final class PlainErrors implements ServerErrorHandler {
                     status,
                     "the request was not answered within %s (server.http_server_write_timeout); query a shorter time range, retry when the server is less busy, or raise the limit"
                             .formatted(limit));
+        }
+        if (status.equals(HttpStatus.REQUEST_ENTITY_TOO_LARGE)) {
+            return answer(
+                    status,
+                    "the request body is larger than the server's limit of %d bytes"
+                            .formatted(config.maxRequestLength()));
         }
         return status.equals(HttpStatus.NOT_FOUND)
                 ? NotFound.answer(headers)

@@ -9,12 +9,45 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.Server;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 
 class PlainErrorsTest {
+
+    @ParameterizedTest
+    @ValueSource(strings = {"h1c", "h2c"})
+    void aBodyThatIsTooLargeNamesTheLimit(String protocol) {
+        try (Server server =
+                Server.builder()
+                        .http(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+                        .requestTimeoutMillis(0)
+                        .maxRequestLength(10)
+                        .errorHandler(new PlainErrors())
+                        .service(
+                                "/",
+                                (_, request) ->
+                                        HttpResponse.of(
+                                                request.aggregate()
+                                                        .thenApply(_ ->
+                                                                HttpResponse.of(HttpStatus.OK))))
+                        .build()) {
+            server.start().join();
+
+            AggregatedHttpResponse answer =
+                    WebClient.builder(protocol + "://127.0.0.1:" + server.activeLocalPort())
+                            .responseTimeoutMillis(0)
+                            .build()
+                            .blocking()
+                            .post("/", "more than ten bytes");
+
+            assertThat(answer.status()).isEqualTo(HttpStatus.REQUEST_ENTITY_TOO_LARGE);
+            assertThat(answer.contentUtf8()).contains("limit of 10 bytes");
+        }
+    }
 
     @Test
     void aRequestThatTimesOutNamesTheLimit() {

@@ -2,19 +2,22 @@ package io.tempo.querier.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.Message;
-import com.linecorp.armeria.common.ContentTooLargeException;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.ServiceRequestContext;
 
 import io.tempo.core.json.JsonBody;
+import io.tempo.core.memory.MemoryAccount;
 import io.tempo.core.model.TenantId;
+import io.tempo.core.server.RequestBody;
+import io.tempo.core.server.RequestException;
 import io.tempo.core.tempopb.SearchMetrics;
 import io.tempo.querier.api.request.ApiException;
 import io.tempo.querier.api.request.Parameters;
 import io.tempo.querier.api.response.ResponseFormat;
 import io.tempo.querier.frontend.context.Caller;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 
@@ -38,22 +41,29 @@ record ApiCall(ServiceRequestContext ctx, HttpRequest request, Caller caller) {
     }
 
     /** Waits for the whole body, and refuses one of more than {@code maxBytes}. */
-    byte[] body(long maxBytes) throws ApiException {
-        ctx.setMaxRequestLength(maxBytes);
+    RequestBody collectBody(MemoryAccount budget, int maxBytes) throws ApiException {
         try {
-            return request.aggregate().join().content().array();
+            return RequestBody.collect(ctx, request, budget, maxBytes).join();
         } catch (CompletionException e) {
-            if (e.getCause() instanceof ContentTooLargeException) {
-                throw new ApiException(
-                        HttpStatus.REQUEST_ENTITY_TOO_LARGE,
-                        "the request has more than " + maxBytes + " bytes");
-            }
-            throw e;
+            throw e.getCause() instanceof RequestException refusal
+                    ? refused(refusal)
+                    : ApiException.badRequest("the request ended before its body was complete");
+        }
+    }
+
+    static ApiException refused(RequestException refusal) {
+        return new ApiException(HttpStatus.valueOf(refusal.httpStatus()), refusal.getMessage());
+    }
+
+    /** As {@link #collectBody}, for a body that is too small to need a shared budget. */
+    byte[] body(int maxBytes) throws ApiException {
+        try (RequestBody body = collectBody(new MemoryAccount(maxBytes), maxBytes)) {
+            return Arrays.copyOf(body.bytes(), body.length());
         }
     }
 
     /** As {@link #body}, parsed; a missing node if it is blank. */
-    JsonNode jsonBody(long maxBytes) throws ApiException {
+    JsonNode jsonBody(int maxBytes) throws ApiException {
         try {
             return JsonBody.parse(body(maxBytes));
         } catch (IllegalArgumentException e) {

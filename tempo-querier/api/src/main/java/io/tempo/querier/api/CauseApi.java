@@ -19,7 +19,6 @@ import io.tempo.querier.frontend.TraceAnswer;
 import io.tempo.querier.job.TraceColumns;
 
 import java.util.Arrays;
-import java.util.concurrent.CompletionException;
 
 /**
  * Reports the root cause and the other errors of one trace. The trace is either stored, or sent in
@@ -63,8 +62,7 @@ final class CauseApi {
             return PlainText.of(HttpStatus.METHOD_NOT_ALLOWED, "Method Not Allowed");
         }
         MediaType type = call.request().contentType();
-        try (RequestBody body =
-                RequestBody.collect(call.ctx(), call.request(), bodies, maxBodyBytes).join()) {
+        try (RequestBody body = call.collectBody(bodies, maxBodyBytes)) {
             body.acquire(DECODING_FACTOR * body.length());
             TraceSearchMetadata details =
                     TraceColumns.withFailedSpans(
@@ -75,16 +73,7 @@ final class CauseApi {
         } catch (OtlpException e) {
             throw ApiException.badRequest("expected a trace in OTLP: " + e.getMessage());
         } catch (RequestException e) {
-            throw refused(e);
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof RequestException refusal) {
-                throw refused(refusal);
-            }
-            throw ApiException.badRequest("the request ended before its body was complete");
+            throw ApiCall.refused(e);
         }
-    }
-
-    private static ApiException refused(RequestException refusal) {
-        return new ApiException(HttpStatus.valueOf(refusal.httpStatus()), refusal.getMessage());
     }
 }

@@ -37,7 +37,7 @@ import java.util.stream.Collectors;
 final class McpApi implements AutoCloseable {
 
     private static final String SESSION = "mcp-session-id";
-    private static final long MAX_MESSAGE_BYTES = 1 << 20;
+    private static final int MAX_MESSAGE_BYTES = 1 << 20;
     private static final int MAX_STREAMS = 1_000;
 
     private final McpServer<Caller> server;

@@ -80,7 +80,7 @@ final class PinApi {
                     try {
                         return endpoint.serve(call);
                     } catch (RequestException e) {
-                        throw new ApiException(HttpStatus.valueOf(e.httpStatus()), e.getMessage());
+                        throw ApiCall.refused(e);
                     } catch (IOException e) {
                         throw new ApiException(
                                 HttpStatus.SERVICE_UNAVAILABLE, FileFailure.describe(e));

@@ -20,7 +20,7 @@ import io.tempo.querier.frontend.context.Caller;
 /** {@code /api/v2/traces/diff}: how two traces differ. */
 final class TraceDiffApi {
 
-    private static final long MAX_REQUEST_BYTES = 64 << 10;
+    private static final int MAX_REQUEST_BYTES = 64 << 10;
 
     private final TraceApi traces;
 
