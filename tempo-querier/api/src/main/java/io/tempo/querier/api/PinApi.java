@@ -21,8 +21,10 @@ import io.tempo.core.storage.pins.Pin;
 import io.tempo.core.storage.pins.PinStore;
 import io.tempo.querier.api.pins.PinRules;
 import io.tempo.querier.api.pins.Pinning;
+import io.tempo.querier.api.pins.Unpinning;
 import io.tempo.querier.api.request.ApiException;
 import io.tempo.querier.api.response.ResponseFormat;
+import io.tempo.querier.frontend.context.Caller;
 import io.tempo.querier.frontend.context.QueryContext;
 
 import org.slf4j.Logger;
@@ -34,6 +36,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 
 /** {@code /api/pins} lists the pins; {@code /api/pins/{id}} shows, pins and unpins a trace. */
 final class PinApi {
@@ -51,18 +54,15 @@ final class PinApi {
     private final PinStore store;
     private final PinRules rules;
     private final Pinning pinning;
+    private final Unpinning unpinning;
 
     PinApi(ApiContext api, PinStore store, PinRules rules) {
         this.store = store;
         this.rules = rules;
-        this.pinning =
-                new Pinning(
-                        api.frontend(),
-                        (caller, id) ->
-                                api.query(caller, QueryContext.Operation.TRACES, id.toHex()),
-                        api.clock(),
-                        store,
-                        rules);
+        BiFunction<Caller, TraceId, QueryContext> lookups =
+                (caller, id) -> api.query(caller, QueryContext.Operation.TRACES, id.toHex());
+        this.pinning = new Pinning(api.frontend(), lookups, api.clock(), store, rules);
+        this.unpinning = new Unpinning(api.frontend(), lookups, store);
     }
 
     void register(ServerBuilder server, String path, ApiHandler handler) {
@@ -143,7 +143,7 @@ final class PinApi {
     private HttpResponse unpin(ApiCall call) throws Exception {
         String caller = authorize(call);
         TraceId id = id(call);
-        pinning.unpin(call.caller(), id, call.parameters().bool("force", false));
+        unpinning.unpin(call.caller(), id, call.parameters().bool("force", false));
         LOG.info("trace {} of tenant {} unpinned by {}", id.toHex(), call.caller().first(), caller);
         return respond(call, List.of());
     }

@@ -22,7 +22,6 @@ import io.tempo.querier.frontend.QueryFrontend;
 import io.tempo.querier.frontend.TraceQuery;
 import io.tempo.querier.frontend.context.Caller;
 import io.tempo.querier.frontend.context.QueryContext;
-import io.tempo.querier.job.SpanFilter;
 import io.tempo.querier.job.TraceColumns;
 
 import java.io.IOException;
@@ -34,8 +33,8 @@ import java.util.concurrent.locks.Lock;
 import java.util.function.BiFunction;
 
 /**
- * Pins and unpins traces. Processes share no lock, so a pin is written first, then checked against
- * the redactions and the limits once more, and only then committed. Whoever submits a redaction or
+ * Pins traces. Processes share no lock, so a pin is written first, then checked against the
+ * redactions and the limits once more, and only then committed. Whoever submits a redaction or
  * writes a pin after that check finds this pin in the store. Thread-safe.
  */
 public final class Pinning {
@@ -206,46 +205,6 @@ public final class Pinning {
 
     private static ApiException refusal(String message) {
         return new ApiException(HttpStatus.UNPROCESSABLE_ENTITY, message);
-    }
-
-    /**
-     * Deletes all pins of a trace.
-     *
-     * @param force whether to do so even if they may have the last copy of some spans
-     * @throws ApiException if there is no pin, or {@code force} is needed
-     */
-    public void unpin(Caller caller, TraceId id, boolean force)
-            throws ApiException, IOException, InterruptedException {
-        List<Pin> pins = store.list(caller.first(), id);
-        if (pins.isEmpty()) {
-            throw new ApiException(HttpStatus.NOT_FOUND, "trace " + id.toHex() + " is not pinned");
-        }
-        if (!force && isLastCopy(caller, id)) {
-            throw new ApiException(
-                    HttpStatus.CONFLICT,
-                    "the pin may be the last copy of this trace, or of some of its spans; to delete"
-                            + " them for good, add force=true");
-        }
-        for (Pin pin : pins) {
-            store.delete(pin);
-        }
-    }
-
-    private boolean isLastCopy(Caller caller, TraceId id) throws InterruptedException {
-        int withPins = countSpans(caller, id, TraceQuery.Where.WITH_PINS);
-        return countSpans(caller, id, TraceQuery.Where.EVERYWHERE) < withPins
-                || !caller.caveats().missing().isEmpty();
-    }
-
-    private int countSpans(Caller caller, TraceId id, TraceQuery.Where where)
-            throws InterruptedException {
-        return frontend.outline(
-                        lookups.apply(caller, id),
-                        query(id, where),
-                        SpanFilter.ALL,
-                        Integer.MAX_VALUE)
-                .outline()
-                .count();
     }
 
     private static TraceQuery query(TraceId id, TraceQuery.Where where) {
